@@ -166,13 +166,13 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
           brokerAddresses.get(send.broker()),
           new ReplicaMessage.Ask(send.requestId(), send.request(), transactionResponseAdapter));
     } else if (effect instanceof TransactionEffect.SendGroupRequest send) {
-      String address =
-          requireNonNull(
-              brokerAddresses.get(send.broker()),
-              "metadata that names a leader also has its address");
-      nodes.tell(
-          address,
-          new BrokerMessage.AskGroup(send.requestId(), send.request(), groupResponseAdapter));
+      String address = brokerAddresses.get(send.broker());
+      // Without an address, the request counts as lost, and the core retries it after its timeout.
+      if (address != null) {
+        nodes.tell(
+            address,
+            new BrokerMessage.AskGroup(send.requestId(), send.request(), groupResponseAdapter));
+      }
     } else if (effect instanceof TransactionEffect.RequestMetadata send) {
       nodes.describe(send.topic(), metadataAdapter);
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.inspect;
 
+import java.nio.file.NoSuchFileException;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.inspect.LogInspectionReport.Damaged;
 import io.tidemark.internal.inspect.LogInspectionReport.Epoch;
@@ -186,7 +187,11 @@ public final class StorageInspection {
         });
     for (InspectedSnapshot snapshot : snapshots) {
       if (!snapshot.readable()) {
-        SnapshotFiles.checkFormatVersion(Path.of(snapshot.file()));
+        try {
+          SnapshotFiles.checkFormatVersion(Path.of(snapshot.file()));
+        } catch (NoSuchFileException deletedMeanwhile) {
+          // A running node has deleted the unreadable snapshot. The other files are still checked.
+        }
       }
       listener.onSnapshot(snapshot);
     }

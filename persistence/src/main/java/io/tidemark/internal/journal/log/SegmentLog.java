@@ -460,7 +460,11 @@ public final class SegmentLog {
     long lastSequenceNr;
     synchronized (this) {
       lastSequenceNr = logEnd.highest();
-      files.requireSegments().sealLastSegment();
+      SegmentChain chain = files.segments();
+      if (chain == null) {
+        throw new IOException("Log of [" + persistenceId + "] was reset during its repair");
+      }
+      chain.sealLastSegment();
     }
     flushOrRecover();
     return lastSequenceNr;

@@ -43,6 +43,13 @@ class SegmentLogResetTest {
     assertFalse(log.hasFailed());
   }
 
+  @Test
+  void a_repair_cannot_seal_the_last_segment_of_a_quarantined_log() throws IOException {
+    quarantine();
+
+    assertThrows(IOException.class, log::sealLastSegment);
+  }
+
   private void quarantine() throws IOException {
     log.resetToEmpty(() -> Files.move(log.folder(), directory.resolve("quarantined")));
   }
