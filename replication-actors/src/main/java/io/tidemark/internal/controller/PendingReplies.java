@@ -21,8 +21,6 @@ final class PendingReplies {
 
   /**
    * A reply that may be sent when the metadata log's high watermark reaches {@code endOffset}.
-   *
-   * @param endOffset the answer may be sent when the high watermark reaches this offset
    */
   private record PendingReply(long endOffset, Reply reply) {}
 

@@ -40,8 +40,6 @@ public sealed interface ControllerInput {
 
   /**
    * The quorum has committed all records of the metadata log below {@code highWatermark}.
-   *
-   * @param highWatermark all records below it are committed
    */
   record Committed(long highWatermark) implements ControllerInput {}
 
