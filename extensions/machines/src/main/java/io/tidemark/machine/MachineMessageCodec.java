@@ -59,12 +59,12 @@ final class MachineMessageCodec {
             .getOrDefault(result.responderType(), unstartedTypes.get(result.responderType()));
     if (result.isFailure()) {
       // A message may have failed because the receiving type is gone, and with it its codecs.
-      Object request =
-          receiver == null
-              ? senderCodecs
-                  .forCommandsAndQueries(classesWithFailureHandler)
-                  .decodeNonNull(result.request())
-              : receiver.decodeCall(result.request());
+      Object request;
+      if (receiver == null) {
+        request = senderCodecs.forCommandsAndQueries(classesWithFailureHandler).decodeNonNull(result.request());
+      } else {
+        request = receiver.decodeCall(result.request());
+      }
       return new RequestWithReply(request, result.failure());
     }
     if (receiver == null) {

@@ -97,12 +97,13 @@ final class InitialGroupOffsets {
                       .collect(
                           Collectors.toMap(
                               it -> it.partition().partition(), CommittedOffset::offset));
+              if (!offsets.isEmpty()) {
+                return CompletableFuture.completedFuture(offsets);
+              }
               // Read the offsets back after the commit, because another member's commit may have
               // won.
-              return offsets.isEmpty()
-                  ? commitEndOffsets(topic, topicId)
-                      .thenCompose(done -> fetchOrInitializeOffsets(topic, topicId))
-                  : CompletableFuture.completedFuture(offsets);
+              return commitEndOffsets(topic, topicId)
+                  .thenCompose(done -> fetchOrInitializeOffsets(topic, topicId));
             });
   }
 

@@ -141,9 +141,10 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
 
   private Behavior<Command> onMetadataReceived(MetadataReceived described) {
     TopicDescribed topic = described.topic();
+    String name = requireNonNull(topic.topic(), "this actor names a topic in every request");
     brokerAddresses.putAll(topic.brokers());
 
-    return perform(core.handleMetadata(topic.topic(), topic.topicId(), topic.partitions(), now()));
+    return perform(core.handleMetadata(name, topic.topicId(), topic.partitions(), now()));
   }
 
   private Behavior<Command> onPostStop(PostStop signal) {

@@ -143,9 +143,10 @@ public record CompactionState(
 
   @SuppressWarnings("ReferenceEquality") // Most appends leave the history as it is.
   CompactionState with(CompactionHistory other) {
-    return other == history
-        ? this
-        : new CompactionState(
+    if (other == history) {
+      return this;
+    }
+    return new CompactionState(
             layout,
             range,
             passStartSequenceNr,

@@ -1,5 +1,6 @@
 package io.tidemark.internal.log;
 
+import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.index.LogLayout;
@@ -167,13 +168,18 @@ public final class LogStateCodec {
         CompactedRange.get(in),
         in.getLong(),
         in.getLong(),
-        in.get() == 0
-            ? null
-            : new CompactionState.RunningPass(
-                in.getLong(), in.getLong(), in.getLong(), getLayout(in)),
+        getRunningPass(in),
         in.getLong(),
         in.getLong(),
         CompactionHistory.NONE);
+  }
+
+  private static CompactionState.@Nullable RunningPass getRunningPass(ByteBuffer in) {
+    boolean isRunning = in.get() != 0;
+    if (!isRunning) {
+      return null;
+    }
+    return new CompactionState.RunningPass(in.getLong(), in.getLong(), in.getLong(), getLayout(in));
   }
 
   private static void put(ByteBuffer out, LogLayout layout) {

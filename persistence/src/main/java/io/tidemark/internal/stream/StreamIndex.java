@@ -78,9 +78,10 @@ public final class StreamIndex {
    */
   public StreamHead get(ByteBuffer key) {
     int position = findSlot(key);
-    return isFree(position)
-        ? StreamHead.NONE
-        : new StreamHead(
+    if (isFree(position)) {
+      return StreamHead.NONE;
+    }
+    return new StreamHead(
             table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1);
   }
 

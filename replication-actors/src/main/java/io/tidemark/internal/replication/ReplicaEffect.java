@@ -181,10 +181,11 @@ public sealed interface ReplicaEffect {
     public ListOffsetsResponse revalidate(ListOffsetsResponse response, LogState currentLog) {
       boolean tiered =
           currentLog.hasRemotePart() && currentLog.localStartOffset() > log.localStartOffset();
-      return currentLog.compaction().passEndSequenceNr() == log.compaction().passEndSequenceNr()
-              && !tiered
-          ? response
-          : ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, notFound.currentLeader());
+      boolean compacted = currentLog.compaction().passEndSequenceNr() != log.compaction().passEndSequenceNr();
+      if (compacted || tiered) {
+        return ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, notFound.currentLeader());
+      }
+      return response;
     }
   }
 

@@ -281,9 +281,10 @@ public final class ClusterJoinCore {
     }
     int currentIndex = joinTarget == null ? -1 : candidates.indexOf(joinTarget);
     if (currentIndex < 0 || nowNanos - joinTargetSinceNanos >= JOIN_ATTEMPT_NANOS) {
-      joinTarget = candidates.get((currentIndex + 1) % candidates.size());
+      currentIndex = (currentIndex + 1) % candidates.size();
+      joinTarget = candidates.get(currentIndex);
       joinTargetSinceNanos = nowNanos;
     }
-    return Optional.of(joinTarget);
+    return Optional.of(candidates.get(currentIndex));
   }
 }

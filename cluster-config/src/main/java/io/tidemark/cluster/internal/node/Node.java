@@ -605,7 +605,7 @@ public final class Node implements Extension {
       system
           .dispatchers()
           .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))
-          .execute(() -> acceptStart(image.clusterId()));
+          .execute(() -> acceptStart(image.requireClusterId()));
     }
     if (metadataCache.isRegistered(image)) {
       directory.recordFeatureLevel(image.features().level());

@@ -149,7 +149,7 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
     shared.announce();
     long term = image().backups().storeOwnership().currentToken().term();
     if (fenced.isPermittedWriter() && lastAnnouncedTerm != term) {
-      new BackupExpiryConstraints(new BackupCatalog(fenced), image().clusterId())
+      new BackupExpiryConstraints(new BackupCatalog(fenced), image().requireClusterId())
           .setRetention(settings.brokerId(), settings.backup().retentionMs());
       lastAnnouncedTerm = term;
     }

@@ -90,7 +90,7 @@ final class TieredRecordsCheck {
       return false;
     }
     return new BackupCatalog(store)
-            .folder(image.clusterId(), replica.partition())
+            .folder(image.requireClusterId(), replica.partition())
             .list(replica.startOffset() + 1, OBJECTS_TO_LIST)
             .stream()
             .anyMatch(

@@ -4,7 +4,4 @@
  * queues the requests for one lock, and {@code LockClaim}, which tracks one caller's lease on that
  * lock.
  */
-@NullMarked
 package io.tidemark.recipes.internal;
-
-import org.jspecify.annotations.NullMarked;

@@ -3,7 +3,4 @@
  * OpenTelemetry trace in a record's headers. The subpackages implement the dashboard and the
  * metrics.
  */
-@NullMarked
 package io.tidemark.management.internal;
-
-import org.jspecify.annotations.NullMarked;

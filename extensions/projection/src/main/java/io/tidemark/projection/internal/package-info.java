@@ -7,7 +7,4 @@
  * InstanceOffsets}, and starts a new {@link ProjectionAttempt} after each failure. Each attempt
  * saves its progress through an {@link OffsetWriter} of its own.
  */
-@NullMarked
 package io.tidemark.projection.internal;
-
-import org.jspecify.annotations.NullMarked;

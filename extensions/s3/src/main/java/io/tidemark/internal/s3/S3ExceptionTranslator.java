@@ -1,5 +1,6 @@
 package io.tidemark.internal.s3;
 
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import java.net.UnknownHostException;
 import java.util.Objects;
@@ -43,10 +44,11 @@ record S3ExceptionTranslator(S3Location location) {
    * upload, because the JDK discards the body of that response.
    */
   private static String errorCodeOf(AwsServiceException errorResponse) {
-    return errorResponse.awsErrorDetails() == null
-            || errorResponse.awsErrorDetails().errorCode() == null
-        ? "HTTP " + errorResponse.statusCode()
-        : errorResponse.awsErrorDetails().errorCode();
+    AwsErrorDetails details = errorResponse.awsErrorDetails();
+    if (details == null || details.errorCode() == null) {
+      return "HTTP " + errorResponse.statusCode();
+    }
+    return details.errorCode();
   }
 
   /** Explains an error response from the server, and says what the operator can do about it. */

@@ -74,11 +74,10 @@ public record RecordSlice(
       return null;
     }
     int start = Math.min(length, continued.remainingBytes());
-    RecordBatch batch =
-        start == 0
-            ? null
-            : assembleBatch(
-                bytes.slice(0, start), continued.baseOffset(), continued.baseTimestamp());
+    RecordBatch batch = null;
+    if (start != 0) {
+      batch = assembleBatch(bytes.slice(0, start), continued.baseOffset(), continued.baseTimestamp());
+    }
     while (start < length && bytes.getLong(start + BatchLayout.BASE_OFFSET) <= offset) {
       int end = endOfBatch(bytes, start);
       int recordsStart = start + BatchLayout.RECORDS;

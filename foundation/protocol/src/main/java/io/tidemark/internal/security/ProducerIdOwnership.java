@@ -37,10 +37,10 @@ public final class ProducerIdOwnership {
    * returned unchanged.
    */
   static ControllerResponse bindToCaller(Caller caller, ControllerResponse response) {
-    return response instanceof ProducerIdGiven given
-        ? new ProducerIdGiven(
-            given.error(), ProducerIds.of(caller.principalHash(), given.producerId()))
-        : response;
+    if (response instanceof ProducerIdGiven given) {
+      return new ProducerIdGiven(given.error(), ProducerIds.of(caller.principalHash(), given.producerId()));
+    }
+    return response;
   }
 
   /**

@@ -259,15 +259,14 @@ public record ObjectName(
         + uploadedAtMs
         + "-"
         + batchBytes
-        + (base == null
-            ? formatEnds(ends) + ".log"
-            : "-"
-                + base.endOffset()
-                + "-"
-                + base.leaderEpoch()
-                + "-"
-                + base.compactedAtMs()
-                + ".base");
+        + formatSuffix();
+  }
+
+  private String formatSuffix() {
+    if (base == null) {
+      return formatEnds(ends) + ".log";
+    }
+    return "-" + base.endOffset() + "-" + base.leaderEpoch() + "-" + base.compactedAtMs() + ".base";
   }
 
   /** Formats an offset with leading zeros, so that names sort by offset. */

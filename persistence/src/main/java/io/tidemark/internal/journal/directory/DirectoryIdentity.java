@@ -292,9 +292,10 @@ public record DirectoryIdentity(
   }
 
   private static FeatureLevel parseFeatureLevel(Path file, Properties properties) {
-    return properties.getProperty(LEVEL) == null
-        ? FeatureLevel.NONE
-        : new FeatureLevel(
+    if (properties.getProperty(LEVEL) == null) {
+      return FeatureLevel.NONE;
+    }
+    return new FeatureLevel(
             parseInt(file, properties, LEVEL), properties.getProperty(LEVEL_SINCE, ""));
   }
 

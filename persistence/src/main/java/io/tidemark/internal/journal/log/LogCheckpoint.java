@@ -75,9 +75,10 @@ public record LogCheckpoint(
    */
   static LogCheckpoint atEnd(
       long deletedSequenceNr, long durableSequenceNr, @Nullable Segment lastSegment) {
-    return lastSegment == null
-        ? new LogCheckpoint(deletedSequenceNr, durableSequenceNr, SegmentHeader.SIZE, 0)
-        : new LogCheckpoint(
+    if (lastSegment == null) {
+      return new LogCheckpoint(deletedSequenceNr, durableSequenceNr, SegmentHeader.SIZE, 0);
+    }
+    return new LogCheckpoint(
             deletedSequenceNr,
             durableSequenceNr,
             lastSegment.endPosition(),

@@ -162,14 +162,11 @@ public final class ReplicaLogRepairer {
             : salvager.read(folder, range, maxBytes);
     for (Path quarantinedCopy : quarantine.listCopies(folder.getFileName().toString())) {
       if (batches.length == 0) {
-        batches =
-            range.isCompacted()
-                ? salvager.readCompacted(
-                    quarantinedCopy,
-                    QuarantineDirectory.readNewestSnapshot(quarantinedCopy),
-                    range,
-                    maxBytes)
-                : salvager.read(quarantinedCopy, range, maxBytes);
+        if (range.isCompacted()) {
+          batches = salvager.readCompacted(quarantinedCopy, QuarantineDirectory.readNewestSnapshot(quarantinedCopy), range, maxBytes);
+        } else {
+          batches = salvager.read(quarantinedCopy, range, maxBytes);
+        }
       }
     }
     suppliedBytes.add(batches.length);

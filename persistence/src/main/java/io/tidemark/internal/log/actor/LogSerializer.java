@@ -1,5 +1,6 @@
 package io.tidemark.internal.log.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.ExtendedActorSystem;
 import akka.serialization.ByteBufferSerializer;
 import akka.serialization.SerializerWithStringManifest;
@@ -28,7 +29,8 @@ public final class LogSerializer extends SerializerWithStringManifest
   private static final String EVENT_MANIFEST = "E";
   private static final String STATE_MANIFEST = "S";
 
-  public LogSerializer(ExtendedActorSystem system) {}
+  /** Creates the serializer. It does not use the actor system, so offline tools may pass null. */
+  public LogSerializer(@Nullable ExtendedActorSystem system) {}
 
   @Override
   public int identifier() {

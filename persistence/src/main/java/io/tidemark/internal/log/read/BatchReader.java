@@ -193,9 +193,10 @@ public final class BatchReader {
             log, timestamp, compactedFrom, Math.min(limitOffset, compaction.endOffset()));
     long appendedFrom =
         Math.max(log.localStartOffset(), log.layout().offsetForTimestamp(timestamp));
-    return found != null
-        ? found
-        : scanForTimestamp(
+    if (found != null) {
+      return found;
+    }
+    return scanForTimestamp(
             log, timestamp, Math.max(appendedFrom, compaction.endOffset()), limitOffset);
   }
 

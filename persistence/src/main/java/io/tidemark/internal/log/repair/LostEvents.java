@@ -90,9 +90,10 @@ public final class LostEvents {
     boolean wereCopied =
         compaction.passStartSequenceNr() == 0
             && fromOffset < Math.min(untilOffset, compaction.highWatermark());
-    return compaction.needsEventIn(firstSequenceNr, lastSequenceNr) || wereCopied
-        ? null
-        : new LostEvents(
+    if (compaction.needsEventIn(firstSequenceNr, lastSequenceNr) || wereCopied) {
+      return null;
+    }
+    return new LostEvents(
             index, log.epochs(), firstSequenceNr, lastSequenceNr, fromOffset, untilOffset);
   }
 

@@ -327,11 +327,12 @@ public final class PartitionLeaderElection {
       nextAssignment = assignment;
     }
     List<Integer> replicas = nextAssignment.replicas();
-    List<Integer> elr =
-        outcome.isr().size() >= config.minIsr(nextAssignment.replicationFactor())
-            ? List.of()
-            : filterInOrder(
-                replicas, id -> completeReplicas.contains(id) && !outcome.isr().contains(id));
+    List<Integer> elr;
+    if (outcome.isr().size() >= config.minIsr(nextAssignment.replicationFactor())) {
+      elr = List.of();
+    } else {
+      elr = filterInOrder(replicas, id -> completeReplicas.contains(id) && !outcome.isr().contains(id));
+    }
     boolean sameEpoch =
         outcome.leader() == before.leader() && replicas.containsAll(before.replicas());
     boolean isProvisional =

@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica.actor;
 
+import org.jspecify.annotations.Nullable;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.text.LogThrottle;
@@ -43,15 +44,15 @@ public final class BackgroundLogger {
     return thread;
   }
 
-  public void info(String format, Object... arguments) {
+  public void info(String format, @Nullable Object... arguments) {
     write(log -> log.info(format, arguments));
   }
 
-  public void warn(String format, Object... arguments) {
+  public void warn(String format, @Nullable Object... arguments) {
     write(log -> log.warn(format, arguments));
   }
 
-  public void error(String format, Object... arguments) {
+  public void error(String format, @Nullable Object... arguments) {
     write(log -> log.error(format, arguments));
   }
 

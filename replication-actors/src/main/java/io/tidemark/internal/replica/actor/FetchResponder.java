@@ -113,16 +113,13 @@ public final class FetchResponder {
   void respond(ReplicaEffect.ReadStreamAndRespond walk) {
     context.pipeToSelf(
         log.read(walk),
-        (page, failure) ->
-            new ReadCompleted(
-                new ReplicaEffect.Respond(
-                    walk.token(),
-                    failure == null
-                        ? page
-                        : ReadStreamResponse.failed(
-                            handleReadFailure(walk.walk().offset(), failure))),
-                false,
-                failure));
+        (page, failure) -> {
+          ReadStreamResponse response = page;
+          if (failure != null) {
+            response = ReadStreamResponse.failed(handleReadFailure(walk.walk().offset(), failure));
+          }
+          return new ReadCompleted(new ReplicaEffect.Respond(walk.token(), response), /* throttled= */ false, failure);
+        });
   }
 
   /** Sends the response for a completed disk read. */

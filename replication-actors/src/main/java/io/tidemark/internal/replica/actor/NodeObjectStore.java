@@ -163,12 +163,12 @@ public final class NodeObjectStore implements AutoCloseable {
     return result
         .orTimeout(timeout.toMillis(), TimeUnit.MILLISECONDS)
         .exceptionallyCompose(
-            failure ->
-                CompletableFuture.failedFuture(
-                    failure instanceof TimeoutException
-                        ? unresponsiveStoreException(
-                            "has not answered for " + timeout.toMinutes() + " minutes")
-                        : failure));
+            failure -> {
+              if (failure instanceof TimeoutException) {
+                return CompletableFuture.failedFuture(unresponsiveStoreException("has not answered for " + timeout.toMinutes() + " minutes"));
+              }
+              return CompletableFuture.failedFuture(failure);
+            });
   }
 
   private ObjectStoreException unresponsiveStoreException(String symptom) {

@@ -181,11 +181,14 @@ public final class FollowerProgress {
     return hasFetched() && nowNanos - lastFetchNanos <= nanos;
   }
 
-  /** Describes this follower as a member of the quorum, for operators. */
+  /**
+   * Describes this follower as a member of the quorum, for operators. If its fetch named no
+   * directory, which the wire format allows, the directory ID is all zeros.
+   */
   public QuorumDescription.Replica describe(int brokerId, long nowNanos) {
     return new QuorumDescription.Replica(
         brokerId,
-        directoryId,
+        directoryId == null ? new UUID(0, 0) : directoryId,
         endOffset,
         NANOSECONDS.toMillis(nowNanos - lastFetchNanos),
         everCaughtUp ? NANOSECONDS.toMillis(nowNanos - caughtUpNanos) : -1);

@@ -278,11 +278,8 @@ public final class StoreFolderOwnership {
               .formatted(recentRival));
     }
     long nowMs = clusterTimeMs();
-    long number =
-        listing.isClaimed()
-                || nowMs - committedOwnership().currentToken().number() > TOKEN_INTERVAL_MS
-            ? nowMs
-            : 0;
+    boolean needsNewToken = listing.isClaimed() || nowMs - committedOwnership().currentToken().number() > TOKEN_INTERVAL_MS;
+    long number = needsNewToken ? nowMs : 0;
     admittedBrokers = port.image().brokers();
     List<Long> processes =
         Stream.concat(

@@ -128,11 +128,11 @@ public final class TransactionCoordinator
       respond.accept(describe(store.all().values()));
     } else if (request instanceof DescribeTransaction) {
       TransactionMetadata metadata = store.all().get(request.transactionalId());
-      respond.accept(
-          metadata == null
-              ? errorResponse(
-                  ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, "the transactional id is unknown")
-              : describe(List.of(metadata)));
+      if (metadata == null) {
+        respond.accept(errorResponse(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, "the transactional id is unknown"));
+      } else {
+        respond.accept(describe(List.of(metadata)));
+      }
     } else if (restore.fences(TransactionRules.producerOf(request).producerId())) {
       respond.accept(errorResponse(ErrorCode.PRODUCER_FENCED, TopicRestoreState.FENCED_MESSAGE));
     } else {

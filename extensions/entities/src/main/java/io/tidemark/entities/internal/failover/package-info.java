@@ -15,7 +15,4 @@
  * <p>Start with {@code FastFailover}, and with {@code entity-failover.conf}, which installs these
  * classes.
  */
-@NullMarked
 package io.tidemark.entities.internal.failover;
-
-import org.jspecify.annotations.NullMarked;

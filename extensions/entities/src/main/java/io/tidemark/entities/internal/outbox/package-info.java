@@ -3,7 +3,4 @@
  * read the events of entities or state machines, validate the messages, and keep compaction away
  * from unpublished events. Start at {@code OutboxLog}.
  */
-@NullMarked
 package io.tidemark.entities.internal.outbox;
-
-import org.jspecify.annotations.NullMarked;

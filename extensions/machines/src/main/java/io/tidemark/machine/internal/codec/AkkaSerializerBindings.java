@@ -106,11 +106,11 @@ public final class AkkaSerializerBindings {
             && ContainerTypes.assignableTo(type).isEmpty()
             && CollectionConverters.asJava(requireSerialization().bindings()).stream()
                 .anyMatch(it -> it._1().isAssignableFrom(type) && !isJavaSerializer(it._2()));
+    if (!isBound) {
+      return Optional.empty();
+    }
     try {
-      return isBound
-          ? Optional.of(requireSerialization().serializerFor(type))
-              .filter(it -> !isJavaSerializer(it))
-          : Optional.empty();
+      return Optional.of(requireSerialization().serializerFor(type)).filter(it -> !isJavaSerializer(it));
     } catch (NotSerializableException e) {
       return Optional.empty();
     }

@@ -421,11 +421,15 @@ public final class MachineHost<S> implements ReplicatedState {
         store.divergences(),
         context.isCaughtUp() ? parts.problems.unavailableCount() : 0,
         parts.problems.describeForStatus(),
-        executor == null
-            ? new MessagesStatus(
-                parts.outgoingMessages.size(), parts.parkedMessages.size(), 0, Map.of())
-            : executor.sender.status(parts.parkedMessages.size()),
+        messagesStatus(),
         parts.timers.calls.status(parts.clusterTime.nowMs()));
+  }
+
+  private MessagesStatus messagesStatus() {
+    if (executor == null) {
+      return new MessagesStatus(parts.outgoingMessages.size(), parts.parkedMessages.size(), 0, Map.of());
+    }
+    return executor.sender.status(parts.parkedMessages.size());
   }
 
   @Override

@@ -117,9 +117,10 @@ final class MachineOutboxCompactionLimits {
    * outbox, but at most the applied offset.
    */
   long compactionLimit(long appliedOffset) {
-    return committed.isEmpty()
-        ? appliedOffset
-        : committed.values().stream()
+    if (committed.isEmpty()) {
+      return appliedOffset;
+    }
+    return committed.values().stream()
             .mapToLong(OutboxLimit::offset)
             .reduce(appliedOffset, Math::min);
   }

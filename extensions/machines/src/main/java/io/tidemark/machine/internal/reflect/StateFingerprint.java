@@ -196,10 +196,10 @@ public final class StateFingerprint {
 
   private int hashCollection(Collection<?> elements) {
     int size = elements.size();
-    return size > budget
-        ? skipValue(size)
-        : hashElements(
-            elements.iterator(), size, elements instanceof List || elements instanceof Deque);
+    if (size > budget) {
+      return skipValue(size);
+    }
+    return hashElements(elements.iterator(), size, elements instanceof List || elements instanceof Deque);
   }
 
   private int hashMap(Map<?, ?> map) {

@@ -3,7 +3,4 @@
  * {@code docs/reference/metrics.md} lists their names. {@code StorageMeters} is a short example to
  * start with.
  */
-@NullMarked
 package io.tidemark.management.internal.metrics;
-
-import org.jspecify.annotations.NullMarked;

@@ -131,7 +131,7 @@ public final class NodeReporter implements Extension {
     MetadataImage image = node.broker().image();
     List<Integer> ledPartitions =
         image.partitionsOf(TopicName.GROUPS).stream()
-            .filter(it -> image.partition(it).leader() == node.brokerId())
+            .filter(it -> image.requirePartition(it).leader() == node.brokerId())
             .map(PartitionId::partition)
             .toList();
     groupsByPartition.keySet().retainAll(ledPartitions);

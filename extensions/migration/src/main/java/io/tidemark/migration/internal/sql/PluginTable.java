@@ -128,14 +128,11 @@ public record PluginTable(
    */
   void setClosed(boolean isClosed) {
     if (isClosed != isClosed()) {
+      String close = "alter table {table} add constraint " + CLOSED_CONSTRAINT + " check (false) not valid";
+      String reopen = "alter table {table} drop constraint " + CLOSED_CONSTRAINT;
       database.update(
           SqlDatabase.Update.of("set local lock_timeout = '60s'"),
-          prepareUpdate(
-              isClosed
-                  ? "alter table {table} add constraint "
-                      + CLOSED_CONSTRAINT
-                      + " check (false) not valid"
-                  : "alter table {table} drop constraint " + CLOSED_CONSTRAINT));
+          prepareUpdate(isClosed ? close : reopen));
     }
   }
 }

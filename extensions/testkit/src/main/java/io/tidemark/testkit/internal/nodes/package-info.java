@@ -3,7 +3,4 @@
  * actor systems in the test's JVM, for {@code TidemarkTestKit}. {@code ApplicationNodes} runs a JVM
  * for each node, for {@code TidemarkProcesses}.
  */
-@NullMarked
 package io.tidemark.testkit.internal.nodes;
-
-import org.jspecify.annotations.NullMarked;

@@ -3,7 +3,4 @@
  * limit for fetched records, and the bookkeeping for commits. {@code ConsumerActor} in {@code
  * io.tidemark.client} puts them to use. Start with {@code FetchMemoryLimiter}.
  */
-@NullMarked
 package io.tidemark.client.internal.consumer;
-
-import org.jspecify.annotations.NullMarked;

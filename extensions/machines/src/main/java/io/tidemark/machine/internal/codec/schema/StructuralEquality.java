@@ -189,9 +189,10 @@ public final class StructuralEquality {
   private static boolean haveSameComparatorClass(Object one, Object other) {
     Comparator<?> first = ContainerType.comparatorOf(one);
     Comparator<?> second = ContainerType.comparatorOf(other);
-    return first == null || second == null
-        ? first == second
-        : first.getClass() == second.getClass();
+    if (first == null || second == null) {
+      return first == second;
+    }
+    return first.getClass() == second.getClass();
   }
 
   /** Returns whether a container's iteration order counts in this comparison. */

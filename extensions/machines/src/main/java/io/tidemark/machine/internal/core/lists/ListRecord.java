@@ -41,6 +41,7 @@ public record ListRecord(String listName, String machineId, boolean isPresent) {
   }
 
   ByteBuffer key() {
-    return MachineRecords.key(KIND, listName, machineId);
+    // Unlike a timer's key, this key has the name first and the state machine's ID second.
+    return MachineRecords.key(KIND, /* machineId= */ listName, /* name= */ machineId);
   }
 }

@@ -67,9 +67,10 @@ public final class MachineFailure extends RuntimeException {
    * cannot deserialize the request. The leader then looks for a replica that can.
    */
   public MachineFailure withCapabilityIfUnreadable(Payload request, MachineLogic<?> logic) {
-    return canDeserialize(logic, request)
-        ? this
-        : new MachineFailure(
+    if (canDeserialize(logic, request)) {
+      return this;
+    }
+    return new MachineFailure(
             error, getMessage(), new RequiredCapability.ReadRequest(request.copy()), thrown);
   }
 
