@@ -49,7 +49,7 @@ class Scala3Test:
       UTF_8.decode(stored.bytes.duplicate).toString)
 
   @Test def the_reply_type_of_a_command_is_resolved_through_an_intermediate_trait(): Unit =
-    val reply = io.tidemark.machine.internal.codec.schema.TypeIntrospection.replyOf(classOf[Take], classOf[Command[?, ?]])
+    val reply = io.tidemark.machine.internal.codec.schema.TypeIntrospection.replyTypeOf(classOf[Take], classOf[Command[?, ?]])
 
     assertEquals("scala.Option<java.lang.Long>", reply.toCanonical)
 

@@ -29,7 +29,7 @@ import java.util.function.Function;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Brokers answer a request only after the client has begun its next attempt. */
+/** Brokers respond to a request only after the client has begun its next attempt. */
 class LateAnswersTest implements BrokerTransport {
 
   private static final TopicDescribed TOPIC =

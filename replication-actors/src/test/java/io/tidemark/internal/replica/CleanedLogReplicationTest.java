@@ -26,7 +26,7 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Replicas that were away while their leader cleaned its log. */
+/** Replicas that were unreachable while their leader compacted its log. */
 class CleanedLogReplicationTest {
   private static final int A = 1;
   private static final int B = 2;

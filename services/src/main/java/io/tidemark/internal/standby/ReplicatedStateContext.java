@@ -47,7 +47,7 @@ public interface ReplicatedStateContext {
 
   /**
    * Returns the size limit for a query's result, and for a command's records and reply together.
-   * Count a record with {@code RecordBatchBuilder.bytesOfOne}.
+   * Count a record with {@code RecordBatchBuilder.maxBytesForRecord}.
    */
   int maxBytes();
 

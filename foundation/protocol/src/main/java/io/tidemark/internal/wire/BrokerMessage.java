@@ -168,7 +168,7 @@ public sealed interface BrokerMessage {
    *
    * @param brokerId the sender
    * @param from as in the request
-   * @param batches the first batches of the range, as {@code MissingRange.batchesIn} reads them;
+   * @param batches the first batches of the range, as {@code MissingRange.parseResponse} reads them;
    *     empty when the sender has no intact copy
    * @param cleaned whether the sender's compaction may have removed the first batch
    */

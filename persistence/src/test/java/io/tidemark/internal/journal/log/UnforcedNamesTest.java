@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Files and directories that were made, renamed or removed while their directory could not be
- * forced: a later start must not treat them as durable.
+ * flushed: a later start must not treat them as durable.
  */
 class UnforcedNamesTest {
   private static final SnapshotFiles.Content STATE =

@@ -83,7 +83,7 @@ public final class LogTailCache {
   private long bytes;
 
   /**
-   * Batches below this offset were appended before {@code generationStartedAt}, and are evicted
+   * Batches below this offset were appended before {@code generationStartNanos}, and are evicted
    * when the next generation starts.
    */
   private long generationStartOffset;

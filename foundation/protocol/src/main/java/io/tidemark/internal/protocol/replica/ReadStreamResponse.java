@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ReadStreamResponse(ErrorCode error, StreamPage page) implements ReplicaResponse {
   /**
-   * Creates the response for the result of {@code StreamWalk.read}.
+   * Creates the response for the result of {@code StreamWalk.readPage}.
    *
    * @param page the records that were read, or null if a link points to a record that does not
    *     exist

@@ -61,11 +61,11 @@ class RollingMigrationTest {
       await("the last records", numbers::isAllRead);
       numbers.assertEachReadOnceAndInOrder();
       assertEquals(new AccountLoad.Audit(0, 0), accounts.stop(), "deposits lost or doubled");
-      assertEquals(0, accounts.concurrentAnswers(), "answers of replaced entities");
+      assertEquals(0, accounts.concurrentAnswers(), "responses of replaced entities");
       System.out.printf(
           "%s records in each partition, %s deposits%n", numbers.progress(), accounts.deposits());
     } finally {
-      nodes.discard();
+      nodes.killAllAndClose();
       if (cluster != null) {
         cluster.system().terminate();
       }
@@ -104,7 +104,7 @@ class RollingMigrationTest {
         .toCompletableFuture()
         .join();
     numbers = new NumberStream(cluster.system(), cluster.client());
-    accounts = new AccountLoad(cluster.system().classicSystem(), nodes.addresses(), 12, 24);
+    accounts = new AccountLoad(cluster.system().classicSystem(), nodes.remotingAddresses(), 12, 24);
     awaitAllWorking();
   }
 
@@ -121,7 +121,7 @@ class RollingMigrationTest {
 
   private void restartAll(List<String> options) throws Exception {
     for (int id : NODES) {
-      accounts.mark(cluster.nodes().addresses().get(id - 1));
+      accounts.mark(cluster.nodes().remotingAddresses().get(id - 1));
       cluster.nodes().stop(id);
       await(
           "the entities of node " + id,
