@@ -1,5 +1,7 @@
 package io.tidemark.internal.kafka;
 
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import static io.tidemark.internal.kafka.ThreeBrokers.map;
 import static io.tidemark.internal.kafka.ThreeBrokers.sendRequest;
 import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
@@ -175,6 +177,36 @@ class AdminAsInKafkaTest {
         InvalidConfigurationException.class, alter(topic, OpType.APPEND, "segment.ms", "1"));
     alter(topic, OpType.APPEND, "leader.replication.throttled.replicas", "0:1").get();
     until(() -> setting(topic, "leader.replication.throttled.replicas").value().equals("0:1"));
+  }
+
+  @Test
+  void incremental_alter_configs_rejects_an_unknown_operation_and_keeps_the_setting()
+      throws Exception {
+    String topic = BROKERS.topic(1, "cleanup.policy", "delete");
+    byte unknownOperation = 99;
+    var change =
+        new IncrementalAlterConfigsRequestData.AlterableConfig()
+            .setName("cleanup.policy")
+            .setConfigOperation(unknownOperation)
+            .setValue("delete");
+    var resource =
+        new IncrementalAlterConfigsRequestData.AlterConfigsResource()
+            .setResourceType(ConfigResource.Type.TOPIC.id())
+            .setResourceName(topic);
+    resource.configs().add(change);
+    var request = new IncrementalAlterConfigsRequestData();
+    request.resources().add(resource);
+
+    IncrementalAlterConfigsResponseData response = sendRequest(BROKERS.node(1), request, 1);
+
+    Errors error = Errors.forCode(response.responses().get(0).errorCode());
+    if (ThreeBrokers.isKafka()) {
+      // Kafka validates the operation for brokers. For a topic, it may report an internal error.
+      assertThat(error).isIn(Errors.INVALID_REQUEST, Errors.UNKNOWN_SERVER_ERROR);
+    } else {
+      assertEquals(Errors.INVALID_REQUEST, error);
+    }
+    assertEquals("delete", setting(topic, "cleanup.policy").value());
   }
 
   @Test

@@ -143,6 +143,14 @@ public final class ConfigRequests {
 
   private CompletableFuture<ApiError> alterResourceConfigs(
       AlterConfigsResource resource, boolean validateOnly, Caller caller) {
+    for (AlterableConfig change : resource.configs()) {
+      if (OpType.forId(change.configOperation()) == null) {
+        return ControllerGateway.rejection(
+            Errors.INVALID_REQUEST,
+            "unknown operation %s; allowed: 0 (SET), 1 (DELETE), 2 (APPEND) and 3 (SUBTRACT)"
+                .formatted(change.configOperation()));
+      }
+    }
     Map<String, String> newValues = new HashMap<>();
     List<String> keysToReset = new ArrayList<>();
     if (resource.resourceType() == BROKER) {
