@@ -93,7 +93,7 @@ class StreamWalkTest {
               new StreamWalk(
                   head,
                   /* minOffset= */ 0,
-                  /* minSequenceNr= */ 0,
+                  /* minNumber= */ 0,
                   /* maxBytes= */ 1 << 20,
                   /* maxValueBytes= */ 100)));
     }
@@ -107,7 +107,7 @@ class StreamWalkTest {
         read(new StreamWalk(
                 /* offset= */ 3,
                 /* minOffset= */ 0,
-                /* minSequenceNr= */ 0,
+                /* minNumber= */ 0,
                 /* maxBytes= */ 1 << 20,
                 /* maxValueBytes= */ 10))
             .records()

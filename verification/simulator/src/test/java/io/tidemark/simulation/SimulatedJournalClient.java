@@ -183,7 +183,7 @@ public final class SimulatedJournalClient
             : Math.min(walk.maxBytes(), sim.journal.pageBytes);
     var small =
         new StreamWalk(
-            walk.offset(), walk.minOffset(), walk.minSequenceNr(), bytes, walk.maxValueBytes());
+            walk.offset(), walk.minOffset(), walk.minNumber(), bytes, walk.maxValueBytes());
     beforeRead.accept(walk);
     pendingRequests++;
     reads.read(

@@ -13,14 +13,14 @@ import java.util.List;
  *
  * @param offset the offset of the newest record; each record's header has the offset of the next
  *     older one
- * @param nextOffset the offset at which the next page begins; −1 if this is the last page
+ * @param next the offset at which the next page begins; −1 if this is the last page
  * @param minOffset the key's records below this offset are superseded by those read so far
  * @param batch the records, of which only the first has the key; empty for none
  */
-public record StreamPage(long offset, long nextOffset, long minOffset, ByteBuffer batch) {
+public record StreamPage(long offset, long next, long minOffset, ByteBuffer batch) {
   public static final StreamPage EMPTY =
       new StreamPage(
-          /* offset= */ -1, /* nextOffset= */ -1, /* minOffset= */ 0, ByteBuffer.allocate(0));
+          /* offset= */ -1, /* next= */ -1, /* minOffset= */ 0, ByteBuffer.allocate(0));
 
   /** Decodes the page's records, newest first, and restores the key and the log offset of each. */
   public List<Record> records() {

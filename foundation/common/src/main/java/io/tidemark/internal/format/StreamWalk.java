@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
  * Reads the history of one key (its stream) from a partition, newest record first, by following the
  * offsets in each {@link StreamLinkHeader}. It returns one bounded {@link StreamPage} at a time.
  *
- * <p>The walk ends at the key's first record, at {@code minSequenceNr}, or where a record that it
+ * <p>The walk ends at the key's first record, at {@code minNumber}, or where a record that it
  * has read declares the older ones superseded ({@link KeepFromHeader}). Its result thus does not
  * depend on whether compaction has removed those older records yet.
  *
  * @param offset the offset of the next record to read, or −1 when the walk has ended
  * @param minOffset the key's records below this offset are superseded by those read so far; 0 at
  *     the start of a walk
- * @param minSequenceNr the walk ends before the first record with a lower sequence number
+ * @param minNumber the walk ends before the first record with a lower sequence number
  * @param maxBytes size of a page; its first record may exceed it
  * @param maxValueBytes longer values are truncated to this length
  */
 public record StreamWalk(
-    long offset, long minOffset, long minSequenceNr, int maxBytes, int maxValueBytes) {
+    long offset, long minOffset, long minNumber, int maxBytes, int maxValueBytes) {
   /** This limit and the next bound the work for one page, however its records are scattered. */
   private static final int MAX_RECORDS = 4_096;
 
@@ -51,7 +51,7 @@ public record StreamWalk(
   /** Returns the walk that continues after the given page. */
   public StreamWalk after(StreamPage page) {
     return new StreamWalk(
-        page.nextOffset(), page.minOffset(), minSequenceNr, maxBytes, maxValueBytes);
+        page.next(), page.minOffset(), minNumber, maxBytes, maxValueBytes);
   }
 
   /**
@@ -78,7 +78,7 @@ public record StreamWalk(
       if (link == null || link.previousOffset() >= nextOffset || hasOtherKey) {
         return null;
       }
-      if (link.sequenceNr() < minSequenceNr) {
+      if (link.sequenceNr() < minNumber) {
         nextOffset = -1;
       } else if (tryAppend(record, page)) {
         key = record.key();

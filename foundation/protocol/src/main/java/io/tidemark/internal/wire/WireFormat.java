@@ -440,7 +440,7 @@ final class WireFormat {
   static void write(ByteBuffer out, ReadStreamRequest message) {
     write(out, message.partition());
     StreamWalk walk = message.walk();
-    out.putLong(walk.offset()).putLong(walk.minOffset()).putLong(walk.minSequenceNr());
+    out.putLong(walk.offset()).putLong(walk.minOffset()).putLong(walk.minNumber());
     out.putInt(walk.maxBytes()).putInt(walk.maxValueBytes()).putInt(message.maxWaitMs());
   }
 
@@ -454,7 +454,7 @@ final class WireFormat {
   static void write(ByteBuffer out, ReadStreamResponse message) {
     write(out, message.error());
     out.putLong(message.page().offset())
-        .putLong(message.page().nextOffset())
+        .putLong(message.page().next())
         .putLong(message.page().minOffset());
   }
 

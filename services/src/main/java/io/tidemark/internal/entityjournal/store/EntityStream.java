@@ -197,7 +197,7 @@ public record EntityStream(JournalPartitions partitions, StreamId id, long asOfO
                   return CompletableFuture.completedFuture(null);
                 }
               }
-              if (page.nextOffset() < 0) {
+              if (page.next() < 0) {
                 return CompletableFuture.completedFuture(null);
               }
               return readBackwards(walk.after(page), visitor);

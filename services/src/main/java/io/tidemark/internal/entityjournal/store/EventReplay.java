@@ -113,7 +113,7 @@ public final class EventReplay {
         .readPage(remainingPages.remove())
         .thenCompose(
             page -> {
-              if (page.nextOffset() >= 0) {
+              if (page.next() >= 0) {
                 // A page can end earlier than on the first read if its records are now batched
                 // differently. Find the page boundaries again, so that no event is skipped.
                 return stream.runFromHead(this::locatePages);
@@ -178,7 +178,7 @@ public final class EventReplay {
               List<Record> records = stream.recordsOf(page);
               records.forEach(
                   it -> deletedToSequenceNr = Math.max(deletedToSequenceNr, deletionBoundOf(it)));
-              if (page.nextOffset() >= 0) {
+              if (page.next() >= 0) {
                 long oldestOffset = records.get(records.size() - 1).offset();
                 remainingPages.push(
                     new StreamWalk(

@@ -186,7 +186,7 @@ public final class SnapshotStore {
         new StreamWalk(
             head.offset(),
             /* minOffset= */ 0,
-            /* minSequenceNr= */ 0,
+            /* minNumber= */ 0,
             SEARCH_PAGE_BYTES,
             Integer.MAX_VALUE);
     return stream
@@ -236,7 +236,7 @@ public final class SnapshotStore {
             new StreamWalk(
                 head.offset(),
                 /* minOffset= */ 0,
-                /* minSequenceNr= */ 0,
+                /* minNumber= */ 0,
                 EntityStream.PAGE_BYTES,
                 JournalRecord.LEADING_FIELDS_BYTES),
             record -> {

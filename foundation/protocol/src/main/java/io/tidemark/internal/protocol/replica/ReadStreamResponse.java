@@ -29,6 +29,6 @@ public record ReadStreamResponse(ErrorCode error, StreamPage page) implements Re
 
   public ReadStreamResponse withBatch(ByteBuffer batch) {
     return new ReadStreamResponse(
-        error, new StreamPage(page.offset(), page.nextOffset(), page.minOffset(), batch));
+        error, new StreamPage(page.offset(), page.next(), page.minOffset(), batch));
   }
 }

@@ -183,7 +183,7 @@ public final class MachineRecords {
     return new StreamWalk(
         offset,
         /* minOffset= */ 0,
-        /* minSequenceNr= */ 0,
+        /* minNumber= */ 0,
         /* maxBytes= */ 1,
         /* maxValueBytes= */ Integer.MAX_VALUE);
   }
