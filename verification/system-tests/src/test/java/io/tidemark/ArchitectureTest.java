@@ -59,6 +59,7 @@ class ArchitectureTest {
           "internal.log",
           "internal.protocol",
           "internal.retry",
+          "internal.time",
           "client.internal.core",
           "machine.internal.core",
           "entities.internal.lease",
@@ -231,8 +232,8 @@ class ArchitectureTest {
     found.removeIf(it -> it.contains("CommandDeadlines") && it.contains("AtomicLong"));
     assertEquals(
         Set.of(
-            "THREADS: io.tidemark.internal.entityjournal.store.CommandDeadlines.aheadMs is volatile",
-            "THREADS: io.tidemark.internal.entityjournal.store.EntityIncarnation.since is volatile"),
+            "THREADS: io.tidemark.internal.entityjournal.store.CommandDeadlines.leaderClockOffsetMs is volatile",
+            "THREADS: io.tidemark.internal.entityjournal.store.EntityIncarnation.asOfOffset is volatile"),
         found);
   }
 

@@ -75,29 +75,29 @@ class DispatchTest {
           new Exemption(
               "DiscardedRecords LogEvent",
               "they remove nothing, or only what retention and compaction remove everywhere",
-              "BatchesAppended BatchesCleaned CleaningRecorded CleaningStarted CleaningStopped"
+              "BatchesAppended BatchesCompacted CompactionRecorded CompactionStarted CompactionStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LocalStartAdvanced"
                   + " LogStartAdvanced ProducersAged ProducersLearned SnapshotTaken"
                   + " VoteRecorded VotersRecorded"),
           new Exemption(
               "LogInvariants LogEvent",
               "the others must change neither the log end offset nor the vote",
-              "BatchesCleaned CleaningRecorded CleaningStarted CleaningStopped"
+              "BatchesCompacted CompactionRecorded CompactionStarted CompactionStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LocalStartAdvanced"
                   + " LogStartAdvanced ProducersAged ProducersLearned SnapshotTaken VotersRecorded"),
           new Exemption(
               "PartitionLeaderInvariants LogEvent",
               "the others neither truncate a leader's log nor move its start",
-              "BatchesAppended BatchesCleaned CleaningRecorded CleaningStarted"
-                  + " CleaningStopped HighWatermarkCheckpointed LeaderEpochStarted"
+              "BatchesAppended BatchesCompacted CompactionRecorded CompactionStarted"
+                  + " CompactionStopped HighWatermarkCheckpointed LeaderEpochStarted"
                   + " LocalStartAdvanced ProducersAged ProducersLearned RemotePartInstalled"
                   + " SnapshotInstalled SnapshotTaken VoteRecorded VotersRecorded"),
           new Exemption(
               "ElectionInvariants QuorumInput",
               "the others carry no votes",
-              "Answered AppendRequested Asked BeginArrived Claimed CreateRequested"
-                  + " DiskHangs EndArrived HelloAnswered HelloArrived LogFailed LogPersisted Moved"
-                  + " ResignRequested SnapshotMade Suspected TimePassed VoterChangeRequested"),
+              "ResponseReceived AppendRequested RequestReceived BeginEpochReceived ExistingClusterFound CreateRequested"
+                  + " DiskHangs EndEpochReceived HelloResponseReceived HelloRequestReceived LogFailed LogPersisted AddressChanged"
+                  + " ResignRequested SnapshotCreated VoterSuspected TimePassed VoterChangeRequested"),
           new Exemption(
               "MetadataInvariants ControllerRequest",
               "the others must not expand an ISR, and must wait for their commit",
@@ -135,7 +135,7 @@ class DispatchTest {
           new Exemption(
               "ControllerReplicaCore QuorumEffect",
               "QuorumMessageFilter sends the others",
-              "SendBegin SendEnd SendHello SendVote"),
+              "SendBeginEpoch SendEndEpoch SendHello SendVoteRequest"),
           new Exemption(
               "ControllerReplicaCore ReplicaEffect",
               "refused: a quorum does not want them",
@@ -144,17 +144,17 @@ class DispatchTest {
           new Exemption(
               "BrokerTickSchedule BrokerInput",
               "all others are news",
-              "ControllerMoved LeaveRequested LogQuarantined RepairProgressed MetadataChanged PeerDied"
-                  + " RangeFetched RangeRequested ReplicaErased Requested TopicRequested"),
+              "ControllerMoved ShutdownRequested LogQuarantined RepairProgressed MetadataChanged PeerDied"
+                  + " RangeFetched RangeRequested ReplicaErased ForwardRequested TopicRequested"),
           new Exemption("QuorumMessageFilter Verdict", "it needs nothing", "Drop"),
           new Exemption(
               "LogFileEffectExecutor BrokerEffect",
               "refused: BrokerActor does the others",
-              "Answer AskController Left RegistrationRejected Remove Report Stop TakeView"),
+              "Respond SendToController ShutdownCompleted RegistrationRejected RemoveReplica Report StopReplica ApplyView"),
           new Exemption(
               "QuorumFollower LogEvent",
               "no others take records away from a quorum's log",
-              "BatchesAppended BatchesCleaned CleaningRecorded CleaningStarted CleaningStopped"
+              "BatchesAppended BatchesCompacted CompactionRecorded CompactionStarted CompactionStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced"
                   + " SnapshotTaken VoteRecorded VotersRecorded LocalStartAdvanced RemotePartInstalled"
                   + " ProducersAged ProducersLearned"),
@@ -182,7 +182,7 @@ class DispatchTest {
           new Exemption(
               "LogAccess LogEvent",
               "no others change what the cache holds",
-              "BatchesCleaned CleaningRecorded CleaningStarted CleaningStopped"
+              "BatchesCompacted CompactionRecorded CompactionStarted CompactionStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
                   + " VoteRecorded VotersRecorded LocalStartAdvanced ProducersAged ProducersLearned"),
           new Exemption(
@@ -200,7 +200,7 @@ class DispatchTest {
           new Exemption(
               "ModelNode CoordinatorRuntimeEffect",
               "refused: a standby does not cause it",
-              "AskController"),
+              "SendToController"),
           new Exemption(
               "ModelNode ReplicaRequest",
               "refused: only its network or nobody sends them",
@@ -226,7 +226,7 @@ class DispatchTest {
           new Exemption(
               "PartitionLog LogEvent",
               "no others free space on the disk",
-              "CleaningRecorded CleaningStarted LeaderEpochStarted LogTruncated ProducersAged ProducersLearned VoteRecorded VotersRecorded"),
+              "CompactionRecorded CompactionStarted LeaderEpochStarted LogTruncated ProducersAged ProducersLearned VoteRecorded VotersRecorded"),
           new Exemption(
               "QuorumCore ReplicaResponse",
               "refused: members do not ask for them",
@@ -257,8 +257,8 @@ class DispatchTest {
           new Exemption(
               "QuorumMessageFilter QuorumEffect",
               "ControllerReplicaCore does the others",
-              "AnswerHello AnswerVote AnswerVoterChange BecameLeader Fatal HighWatermarkMoved"
-                  + " LeaderKnown LostLeadership RecordsRead RecoverLog Replicate SnapshotLoaded"
+              "RespondToHello RespondToVote RespondToVoterChange BecameLeader Fatal HighWatermarkMoved"
+                  + " LeaderChanged LostLeadership RecordsRead RecoverLog Replicate SnapshotLoaded"
                   + " SnapshotRead TakeSnapshot"
                   + " VotersAppended"),
           new Exemption(
@@ -289,13 +289,13 @@ class DispatchTest {
               "StandbyLeader gets the others",
               "DeliverMessages OpenSession ReportVersion"),
           new Exemption(
-              "Requests SessionRequest",
+              "StateShard SessionRequest",
               "refused: Standby and StandbyLeader handle the others before",
               "QueryPeer ReportVersion RunQueries WatchQuery"),
           new Exemption(
               "StandbyLeader CoordinatorEffect",
               "refused: its state machine does not cause them",
-              "Ask DeleteBefore Warn"),
+              "SendRequest DeleteBefore Warn"),
           new Exemption(
               "TransactionActor TransactionEffect",
               "all results go to the caller",

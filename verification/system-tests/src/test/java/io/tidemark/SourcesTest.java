@@ -47,7 +47,7 @@ class SourcesTest {
   private static final Pattern TEST_OF_WORDING =
       Pattern.compile(
           // A search in a message, or a comparison of a message with a constant.
-          "\\b(?:getMessage|message|reason|step|what|why|advice|summary|problem)[()]*\\s*\\.(?:(?:"
+          "\\b(?:getMessage|message|reason|step|what|description|why|advice|summary|problem)[()]*\\s*\\.(?:(?:"
               + SEARCH
               + ")\\(|equals\\((?:\"|[\\w.]*[A-Z]{3}\\)))"
               // A comparison of any text with a phrase.
@@ -272,7 +272,7 @@ class SourcesTest {
     assertThat(
             List.of(
                 "step.contains(BECAUSE)",
-                "it.what().equals(Checker.NEWER)",
+                "it.description().equals(Checker.NEWER)",
                 "use.equals(\"in use\")",
                 "text.indexOf(\": \")",
                 "problem.text.includes('is down')"))

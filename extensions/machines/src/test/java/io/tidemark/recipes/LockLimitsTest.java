@@ -41,13 +41,13 @@ class LockLimitsTest {
             (proxy, method, args) ->
                 switch (method.getName()) {
                   case "hosting" -> StateMachineHosts.NONE;
-                  case "version" -> 1;
+                  case "committedVersion" -> 1;
                   case "peers" -> List.of();
-                  case "memory" -> memory.open((MemoryCategory) args[0], "locks");
+                  case "openMemoryAccount" -> memory.open((MemoryCategory) args[0], "locks");
                   case "isCaughtUp" -> true;
-                  case "pausesSideEffects", "isBusy" -> false;
+                  case "pausesSideEffects", "isBacklogged" -> false;
                   case "maxBytes" -> 1 << 20;
-                  case "now", "timestamp", "applied" -> 0L;
+                  case "nowNanos", "timestamp", "appliedOffset" -> 0L;
                   case "nextOffset", "nextRevision" -> end + 1;
                   case "append" -> ++end;
                   default -> null;

@@ -48,11 +48,11 @@ class JournalLimitsTest {
             new Class<?>[] {type},
             (proxy, method, args) ->
                 switch (method.getName()) {
-                  case "memory" -> memory.open((MemoryCategory) args[0], "journal");
+                  case "openMemoryAccount" -> memory.open((MemoryCategory) args[0], "journal");
                   case "maxBytes" -> 1 << 20;
-                  case "isReload" -> false;
-                  case "diskFull" -> null;
-                  case "nextOffset", "applied", "now", "timestamp" -> end;
+                  case "isRebuild" -> false;
+                  case "diskFullReason" -> null;
+                  case "nextOffset", "appliedOffset", "nowNanos", "timestamp" -> end;
                   case "append" -> commit(args);
                   default -> throw new UnsupportedOperationException(method.getName());
                 }));

@@ -85,7 +85,7 @@ class AdministrativeRequestsTest {
             .map(Class::getSimpleName);
 
     assertThat(unaudited)
-        .as("Audit a new request in AuditLog.covers, or list it here if it administers nothing")
+        .as("Audit a new request in AuditLog.isAudited, or list it here if it administers nothing")
         .containsExactlyInAnyOrder(
             // These only read.
             "DescribeTopicConfigs",

@@ -66,8 +66,8 @@ class BrokerActorTest {
               new Class<?>[] {LogFileOperations.class},
               (disk, method, arguments) ->
                   switch (method.getName()) {
-                    case "quarantined" -> List.of();
-                    case "check" ->
+                    case "quarantinedPartitions" -> List.of();
+                    case "checkDisk" ->
                         new BrokerInput.DiskChecked(
                             /* busyNanos= */ 0, /* full= */ false, /* freeBytes= */ 1 << 30);
                     default -> new CompletableFuture<>();

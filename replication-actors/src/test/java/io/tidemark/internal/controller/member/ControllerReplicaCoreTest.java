@@ -123,10 +123,10 @@ class ControllerReplicaCoreTest {
     switch (method) {
       case "persist" -> writes.add((LogEvent) with[0]);
       case "read" -> reads.add(disk.read(disk.state(), (long) with[0], (long) with[1], 1 << 20));
-      case "controllerMoved" -> announced.add(with[0]);
+      case "announceController" -> announced.add(with[0]);
       case "clusterId" -> {}
-      case "rejected" -> hasGivenUp = true;
-      case "greet" -> greeted.add(with[0]);
+      case "reportRejectedByVoters" -> hasGivenUp = true;
+      case "sendHello" -> greeted.add(with[0]);
       case "generation" -> {
         return generation;
       }

@@ -65,15 +65,15 @@ final class ModelPartition implements ScanPort {
         (proxy, method, args) ->
             switch (method.getName()) {
               case "partition" -> id;
-              case "applied" -> (long) log.size();
+              case "appliedOffset" -> (long) log.size();
               case "isCaughtUp" -> true;
               case "maxBytes" -> 1 << 20;
-              case "memory" -> MemoryBudget.unlimited().open((MemoryCategory) args[0], "test");
-              case "runQuery" -> {
+              case "openMemoryAccount" -> MemoryBudget.unlimited().open((MemoryCategory) args[0], "test");
+              case "runQueryStep" -> {
                 ((Consumer<Object>) args[1]).accept(args[0]);
                 yield null;
               }
-              case "askLog" ->
+              case "sendToLocalReplica" ->
                   steps.add(
                       () -> ((Consumer<Object>) args[1]).accept(fetch((FetchRequest) args[0])));
               default -> throw new UnsupportedOperationException(method.getName());

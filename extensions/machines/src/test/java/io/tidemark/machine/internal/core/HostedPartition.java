@@ -81,21 +81,21 @@ public final class HostedPartition<S> {
   @SuppressWarnings("unchecked")
   private Object handlePortCall(String method, Object[] it) {
     return switch (method) {
-      case "now", "timestamp" -> now;
-      case "applied" -> applied;
+      case "nowNanos", "timestamp" -> now;
+      case "appliedOffset" -> applied;
       case "nextOffset", "nextRevision" -> end;
       case "uncommittedBytes" -> (end - applied) << 16;
-      case "version" -> committedVersion;
+      case "committedVersion" -> committedVersion;
       case "maxBytes" -> 1 << 20;
       case "isCaughtUp" -> true;
-      case "isBusy", "pausesSideEffects" -> false;
+      case "isBacklogged", "pausesSideEffects" -> false;
       case "peers" -> List.of();
       case "image" -> MetadataImage.EMPTY;
       case "hosting" -> MetadataImage.EMPTY.hosting("");
-      case "memory" -> memory.open((MemoryCategory) it[0], "test");
-      case "newTurn" ->
+      case "openMemoryAccount" -> memory.open((MemoryCategory) it[0], "test");
+      case "newTimeSlice" ->
           new TimeSlice(new CoordinatorRequestSender(1, List.of(), 0), (Runnable) it[0]);
-      case "askLog" -> reads.add(() -> ((Consumer<Object>) it[1]).accept(read(it[0])));
+      case "sendToLocalReplica" -> reads.add(() -> ((Consumer<Object>) it[1]).accept(read(it[0])));
       case "offload" ->
           reads.add(() -> ((Consumer<Object>) it[1]).accept(((Supplier<?>) it[0]).get()));
       case "append" -> {
@@ -104,7 +104,7 @@ public final class HostedPartition<S> {
         attachments.put(end, it[3]);
         yield end++;
       }
-      case "partition", "warn", "endGroup", "replaceAttachment", "diskFull" -> null;
+      case "partition", "warn", "endGroup", "replaceAttachment", "diskFullReason" -> null;
       default -> throw new UnsupportedOperationException(method);
     };
   }

@@ -68,12 +68,12 @@ class IdempotencyKeysTest {
             new Class<?>[] {type},
             (proxy, method, it) ->
                 switch (method.getName()) {
-                  case "now" -> nowMs * 1_000_000;
+                  case "nowNanos" -> nowMs * 1_000_000;
                   case "settings" -> settings;
                   case "hosting" -> StateMachineHosts.NONE;
-                  case "memory" -> memory.open((MemoryCategory) it[0], "wallet");
+                  case "openMemoryAccount" -> memory.open((MemoryCategory) it[0], "wallet");
                   case "partition", "endGroup" -> null;
-                  case "askLog" ->
+                  case "sendToLocalReplica" ->
                       reads.add(
                           new Read(
                               ((ReadStreamRequest) it[0]).walk().offset(),

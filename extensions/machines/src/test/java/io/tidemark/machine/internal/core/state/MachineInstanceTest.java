@@ -114,16 +114,16 @@ class MachineInstanceTest {
             new Class<?>[] {ReplicatedStateContext.class},
             (proxy, method, it) ->
                 switch (method.getName()) {
-                  case "now" -> 0L;
-                  case "version" -> 1;
+                  case "nowNanos" -> 0L;
+                  case "committedVersion" -> 1;
                   case "hosting" -> StateMachineHosts.NONE;
                   case "peers" -> List.of();
                   case "isCaughtUp" -> true;
                   case "maxBytes" -> 1 << 20;
-                  case "memory" -> MemoryBudget.unlimited().open((MemoryCategory) it[0], "test");
+                  case "openMemoryAccount" -> MemoryBudget.unlimited().open((MemoryCategory) it[0], "test");
                   case "partition" -> null;
                   case "warn" -> warnings.add((String) it[0]);
-                  case "runQuery" -> {
+                  case "runQueryStep" -> {
                     ((Consumer<Object>) it[1]).accept(it[0]);
                     yield null;
                   }
@@ -131,7 +131,7 @@ class MachineInstanceTest {
                     ((Consumer<Object>) it[1]).accept(((Supplier<?>) it[0]).get());
                     yield null;
                   }
-                  case "askLog" ->
+                  case "sendToLocalReplica" ->
                       walks.add(((ReadStreamRequest) it[0]).walk())
                           && readers.add((Consumer<ReadStreamResponse>) it[1]);
                   default -> throw new UnsupportedOperationException(method.getName());

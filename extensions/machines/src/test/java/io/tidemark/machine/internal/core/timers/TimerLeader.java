@@ -68,16 +68,16 @@ final class TimerLeader implements TimerScheduler.Runner {
   @SuppressWarnings("unchecked")
   private Object called(String method, Object[] it) {
     return switch (method) {
-      case "now" -> inputMs * 1_000_000;
+      case "nowNanos" -> inputMs * 1_000_000;
       case "timestamp" -> inputMs;
-      case "applied" -> (long) applied;
+      case "appliedOffset" -> (long) applied;
       case "nextOffset" -> (long) records.size();
       case "uncommittedBytes" -> uncommittedBytes;
       case "maxBytes" -> 1 << 20;
       case "partition", "warn", "endGroup" -> null;
       case "append" -> append((ByteBuffer) it[0], (ByteBuffer) it[1]);
-      case "newTurn" -> new TimeSlice(calls, (Runnable) it[0]);
-      case "askLog" ->
+      case "newTimeSlice" -> new TimeSlice(calls, (Runnable) it[0]);
+      case "sendToLocalReplica" ->
           mailbox.add(() -> ((Consumer<Object>) it[1]).accept(read((ReadStreamRequest) it[0])));
       default -> throw new UnsupportedOperationException(method);
     };
