@@ -170,9 +170,9 @@ final class LockClaimActor {
     if (claim.phase() == Phase.HELD) {
       lock.markHeld(claim.token(), claim.heldUntilNanos());
     }
-    if (claim.nextDeadlineNanos() != NEVER) {
+    if (claim.nextDeadline() != NEVER) {
       timers.startSingleTimer(
-          Notice.TICK, Duration.ofNanos(Math.max(1, claim.nextDeadlineNanos() - lock.nowNanos())));
+          Notice.TICK, Duration.ofNanos(Math.max(1, claim.nextDeadline() - lock.nowNanos())));
     }
     return Behaviors.same();
   }

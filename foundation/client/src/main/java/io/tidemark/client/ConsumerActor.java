@@ -296,7 +296,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
     long token = nextToken++;
     pendingCommits.put(token, commit.result());
-    return perform(member.commit(token, commit.offsets(), now()));
+    return execute(member.commit(token, commit.offsets(), now()));
   }
 
   private Behavior<Command> onRewind(Rewind rewind) {
@@ -313,12 +313,12 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       failStream(ended.failure());
       return this;
     }
-    return perform(member.handleTransactionCommitted(ended.offsets(), now()));
+    return execute(member.handleTransactionCommitted(ended.offsets(), now()));
   }
 
   private Behavior<Command> onResponseReceived(ResponseReceived received) {
     GroupAnswered reply = received.reply();
-    return perform(member.handleResponse(reply.requestId(), reply.response(), now()));
+    return execute(member.handleResponse(reply.requestId(), reply.response(), now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {
@@ -339,7 +339,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
                         topic,
                         TopicDiscovery.NO_SUCH_TOPIC)));
     stopDrainingIfCancelled();
-    Behavior<Command> next = perform(member.handleTimePassed(now()));
+    Behavior<Command> next = execute(member.handleTimePassed(now()));
     return leavesAfterLastCommit ? leaveGroup() : next;
   }
 
@@ -376,7 +376,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     brokerAddresses = topic.brokers();
     PartitionState state =
         topic.partitions().get(GroupRequestRules.partitionOf(groupId, topic.partitions().size()));
-    return perform(member.handleCoordinatorFound(state.leader(), state.leaderEpoch(), now()));
+    return execute(member.handleCoordinatorFound(state.leader(), state.leaderEpoch(), now()));
   }
 
   private Behavior<Command> onFeedEnded(FeedEnded ended) {
@@ -386,7 +386,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       return this;
     }
     CommittedOffset offsetToAwait = awaitsCommits ? ended.feed().finalPosition() : null;
-    return perform(member.handlePartitionStopped(ended.partition(), offsetToAwait, now()));
+    return execute(member.handlePartitionStopped(ended.partition(), offsetToAwait, now()));
   }
 
   private Behavior<Command> onStop(Stop stop) {
@@ -470,15 +470,15 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         member.assignManually(id);
       }
     }
-    return perform(member.leave(now()));
+    return execute(member.leave(now()));
   }
 
-  private Behavior<Command> perform(List<GroupMemberEffect> effects) {
-    effects.forEach(this::perform);
+  private Behavior<Command> execute(List<GroupMemberEffect> effects) {
+    effects.forEach(this::execute);
     return hasLeftGroup ? Behaviors.stopped() : this;
   }
 
-  private void perform(GroupMemberEffect effect) {
+  private void execute(GroupMemberEffect effect) {
     if (effect instanceof GroupMemberEffect.FindCoordinator) {
       requestMetadata(TopicName.GROUPS);
     } else if (effect instanceof GroupMemberEffect.Send send) {

@@ -191,7 +191,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     if (item instanceof OutgoingRecord record) {
       submittedCount++;
       try {
-        performAll(core.send(record, drainStartedAt));
+        executeAll(core.send(record, drainStartedAt));
       } catch (RuntimeException e) {
         recordThatThrew = record;
         throw e;
@@ -201,7 +201,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     } else if (item instanceof SendQueue.Flush flush) {
       long token = nextFlushToken++;
       pendingFlushes.put(token, flush.done);
-      performAll(core.flush(token, drainStartedAt));
+      executeAll(core.flush(token, drainStartedAt));
     } else {
       throw new IllegalArgumentException("unknown item " + item);
     }
@@ -209,26 +209,26 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private Behavior<Command> onProduceResponseReceived(ProduceResponseReceived received) {
     ReplicaMessage.Reply reply = received.reply();
-    return perform(
+    return execute(
         core.handleProduceResponse(reply.requestId(), (ProduceResponse) reply.response(), now()));
   }
 
   private Behavior<Command> onMetadataReceived(MetadataReceived described) {
     TopicDescribed metadata = described.topic();
     if (metadata.error() != ErrorCode.NONE) {
-      return perform(
+      return execute(
           core.handleAuthorizationFailure(metadata.error(), TopicException.NOT_AUTHORIZED));
     }
     brokerAddresses = metadata.brokers();
     topicDiscovery.handleMetadata(topic, metadata.topicId() != null, now());
 
     int maxBatchBytes = Math.min(metadata.maxBatchBytes(), clientMaxBatchBytes);
-    return perform(
+    return execute(
         core.handleMetadata(metadata.topicId(), maxBatchBytes, metadata.partitions(), now()));
   }
 
   private Behavior<Command> onProducerIdReceived(ProducerIdReceived received) {
-    return perform(
+    return execute(
         core.handleProducerIdResponse(
             received.reply().requestId(), received.reply().response(), now()));
   }
@@ -243,7 +243,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
           .pollWarnings(now)
           .forEach(it -> EscapingLogger.of(getContext().getLog()).warn("Records wait for {}", it));
     }
-    performAll(core.handleTimePassed(now));
+    executeAll(core.handleTimePassed(now));
     if (core.isIdle() && !timers.isTimerActive(new IdleTimeout())) {
       timers.startSingleTimer(new IdleTimeout(), IDLE_TIMEOUT);
     }
@@ -263,18 +263,18 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private Behavior<Command> onLingerExpired(LingerExpired expired) {
     lingerDeadline = NEVER;
-    return perform(core.handleTimePassed(now()));
+    return execute(core.handleTimePassed(now()));
   }
 
-  private Behavior<Command> perform(List<ProducerEffect> effects) {
-    performAll(effects);
+  private Behavior<Command> execute(List<ProducerEffect> effects) {
+    executeAll(effects);
     return scheduleTimers();
   }
 
-  private void performAll(List<ProducerEffect> effects) {
+  private void executeAll(List<ProducerEffect> effects) {
     // Usually there are no effects. An iterator for each record would cause most of the garbage.
     if (!effects.isEmpty()) {
-      effects.forEach(this::perform);
+      effects.forEach(this::execute);
     }
   }
 
@@ -294,7 +294,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     return this;
   }
 
-  private void perform(ProducerEffect effect) {
+  private void execute(ProducerEffect effect) {
     if (effect instanceof ProducerEffect.SendBatch send) {
       nodes.tellReplica(
           brokerAddresses.get(send.leaderId()),
@@ -343,7 +343,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private Behavior<Command> onPostStop(PostStop signal) {
     memory.close();
     String reason = "the actor system has terminated";
-    performAll(core.failPending(reason));
+    executeAll(core.failPending(reason));
     ProducerException failure =
         new ProducerException(
             ErrorCode.CLIENT_CLOSED,

@@ -191,7 +191,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     }
     Duration timeout = request.timeout();
     requests.add(new QueuedRequest(request, timeout == null ? NEVER : now() + timeout.toNanos()));
-    return requests.size() == 1 ? perform(startRequest(request)) : this;
+    return requests.size() == 1 ? execute(startRequest(request)) : this;
   }
 
   /**
@@ -215,12 +215,12 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private Behavior<Command> onResponseReceived(ResponseReceived received) {
     ReplicaMessage.Reply reply = received.reply();
-    return perform(core.handleResponse(reply.requestId(), reply.response(), now()));
+    return execute(core.handleResponse(reply.requestId(), reply.response(), now()));
   }
 
   private Behavior<Command> onEpochChecked(EpochChecked received) {
     ControllerAnswered reply = received.reply();
-    return perform(
+    return execute(
         core.handleControllerResponse(reply.requestId(), reply.response().error(), now()));
   }
 
@@ -239,7 +239,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     if (describedId == null
         || metadata.partitions().size() <= partition
         || (requiredTopicId != null && !requiredTopicId.equals(describedId))) {
-      return perform(core.handleMetadata(null, null, now()));
+      return execute(core.handleMetadata(null, null, now()));
     }
     core.resetIfTopicRecreated(describedId);
     topicId = describedId;
@@ -247,14 +247,14 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     int knownEpoch = Math.max(core.minLeaderEpoch(), state.leaderEpoch());
     core.raiseMinLeaderEpoch(
         nodes.lastSeenEpochs().updateAndGet(new PartitionId(topicId, partition), knownEpoch));
-    return perform(core.handleMetadata(topicId, state, now()));
+    return execute(core.handleMetadata(topicId, state, now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {
     isTickScheduled = false;
     expireOverdue(now());
 
-    return perform(core.handleTimePassed(now()));
+    return execute(core.handleTimePassed(now()));
   }
 
   /**
@@ -282,12 +282,12 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   }
 
   /** Executes the core's effects, and then starts the next queued request if the core is idle. */
-  private Behavior<Command> perform(List<ReaderEffect> effects) {
+  private Behavior<Command> execute(List<ReaderEffect> effects) {
     for (ReaderEffect effect : effects) {
-      perform(effect);
+      execute(effect);
     }
     if (core.isIdle() && !requests.isEmpty()) {
-      return perform(startRequest(requests.peek().request()));
+      return execute(startRequest(requests.peek().request()));
     }
     if (!isTickScheduled && !core.isIdle()) {
       isTickScheduled = true;
@@ -296,7 +296,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     return this;
   }
 
-  private void perform(ReaderEffect effect) {
+  private void execute(ReaderEffect effect) {
     if (effect instanceof ReaderEffect.Send send) {
       nodes.tellReplica(
           brokerAddresses.get(send.broker()),

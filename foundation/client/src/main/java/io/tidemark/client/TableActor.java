@@ -105,8 +105,8 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
         .onMessage(
             ReadCompleted.class,
             it -> it.readers() == readers ? onReadResult(it.readResult()) : this)
-        .onMessage(CatchUp.class, it -> perform(core.catchUp(it.sequenceNumber())))
-        .onMessage(Tick.class, tick -> perform(core.handleTick()))
+        .onMessage(CatchUp.class, it -> execute(core.catchUp(it.sequenceNumber())))
+        .onMessage(Tick.class, tick -> execute(core.handleTick()))
         .onMessage(MetadataReceived.class, this::onMetadataReceived)
         .onMessage(LookupFailed.class, this::onLookupFailed)
         .onMessage(Close.class, close -> Behaviors.stopped())
@@ -116,7 +116,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
 
   private Behavior<Command> onMetadataReceived(MetadataReceived described) {
     TopicDescribed metadata = described.topic();
-    return perform(core.handleMetadata(metadata.topicId(), metadata.partitions().size()));
+    return execute(core.handleMetadata(metadata.topicId(), metadata.partitions().size()));
   }
 
   private Behavior<Command> onLookupFailed(LookupFailed failed) {
@@ -134,9 +134,9 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
       return onFetched(fetched);
     } else if (readResult instanceof StartOffsetFound start) {
       fetch(start.partition(), new ReadPosition(start.offset(), -1));
-      return perform(core.handleStartOffset(start.partition(), start.offset()));
+      return execute(core.handleStartOffset(start.partition(), start.offset()));
     } else if (readResult instanceof EndOffsetsFound ends) {
-      return perform(core.handleEndOffsets(ends.offsets()));
+      return execute(core.handleEndOffsets(ends.offsets()));
     } else if (readResult instanceof ReadFailed failed) {
       return onReadFailed(failed.failure());
     }
@@ -150,7 +150,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     try {
       var rows =
           readers.decode(fetched.partition(), fetchResult, fetched.from().offset(), next.offset());
-      return perform(core.handleFetch(rows));
+      return execute(core.handleFetch(rows));
     } catch (SerializationException | IllegalStateException e) {
       return fail(e);
     } catch (CorruptRecordException e) {
@@ -162,7 +162,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     if (isAuthorizationFailure(failure)) {
       return fail(failure);
     }
-    return perform(core.handleReadFailure(String.valueOf(failure.getMessage())));
+    return execute(core.handleReadFailure(String.valueOf(failure.getMessage())));
   }
 
   private static boolean isAuthorizationFailure(Throwable failure) {
@@ -170,12 +170,12 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
         && exception.error() == ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   }
 
-  private Behavior<Command> perform(List<TableEffect<K, V>> effects) {
-    effects.forEach(this::perform);
+  private Behavior<Command> execute(List<TableEffect<K, V>> effects) {
+    effects.forEach(this::execute);
     return hasFailed ? Behaviors.stopped() : this;
   }
 
-  private void perform(TableEffect<K, V> effect) {
+  private void execute(TableEffect<K, V> effect) {
     if (effect instanceof TableEffect.Changed<K, V> changed) {
       view.applyChanges(changed.values());
     } else if (effect instanceof TableEffect.Loaded<K, V> loaded) {

@@ -120,7 +120,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
         .onMessage(RunOperation.class, this::onRunOperation)
         .onMessage(
             ResponseReceived.class,
-            it -> perform(core.handleResponse(it.requestId(), it.response(), now())))
+            it -> execute(core.handleResponse(it.requestId(), it.response(), now())))
         .onMessage(Tick.class, this::onTick)
         .onMessage(MetadataReceived.class, this::onMetadataReceived)
         .onMessage(Close.class, close -> Behaviors.stopped())
@@ -130,13 +130,13 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
 
   private Behavior<Command> onRunOperation(RunOperation command) {
     result = command.result();
-    return perform(command.operation().apply(core, now()));
+    return execute(command.operation().apply(core, now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {
     isTickScheduled = false;
 
-    return perform(core.handleTimePassed(now()));
+    return execute(core.handleTimePassed(now()));
   }
 
   private Behavior<Command> onMetadataReceived(MetadataReceived described) {
@@ -144,7 +144,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
     String name = requireNonNull(topic.topic(), "this actor names a topic in every request");
     brokerAddresses.putAll(topic.brokers());
 
-    return perform(core.handleMetadata(name, topic.topicId(), topic.partitions(), now()));
+    return execute(core.handleMetadata(name, topic.topicId(), topic.partitions(), now()));
   }
 
   private Behavior<Command> onPostStop(PostStop signal) {
@@ -152,8 +152,8 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
     return this;
   }
 
-  private Behavior<Command> perform(List<TransactionEffect> effects) {
-    effects.forEach(this::perform);
+  private Behavior<Command> execute(List<TransactionEffect> effects) {
+    effects.forEach(this::execute);
     if (!isTickScheduled && !core.isIdle()) {
       isTickScheduled = true;
       timers.startSingleTimer(new Tick(), TICK_INTERVAL);
@@ -161,7 +161,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
     return this;
   }
 
-  private void perform(TransactionEffect effect) {
+  private void execute(TransactionEffect effect) {
     if (effect instanceof TransactionEffect.SendTransactionRequest send) {
       nodes.tellReplica(
           brokerAddresses.get(send.broker()),

@@ -116,7 +116,7 @@ public record CoveringObjects(long startOffset, long endOffset, List<ObjectName>
   }
 
   /** Returns the end offset of the base, or 0 without one. The records below it are compacted. */
-  public long cleanedHighWatermark() {
+  public long compactedHighWatermark() {
     ObjectName.Base base = base();
     return base == null ? 0 : base.endOffset();
   }
@@ -127,11 +127,11 @@ public record CoveringObjects(long startOffset, long endOffset, List<ObjectName>
    * read that copy's metadata.
    */
   public LogRestarted buildRestartEvent(PartitionFolder folder) {
-    if (cleanedHighWatermark() == 0) {
+    if (compactedHighWatermark() == 0) {
       return new LogRestarted(startOffset);
     }
     ArchivedObject firstPart = ArchivedObject.open(folder, objects.get(0));
     return new LogRestarted(
-        startOffset, cleanedHighWatermark(), firstPart.trailer().tombstonesRemovedBelow());
+        startOffset, compactedHighWatermark(), firstPart.trailer().tombstonesRemovedBelow());
   }
 }

@@ -51,7 +51,7 @@ public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
     List<ObjectName> objects = covering.objects();
     // Never merge the first object after the log's start or after its compacted copy (base). That
     // object may be trimmed, and its age determines when the first base is due.
-    for (int i = covering.indexOf(covering.cleanedHighWatermark()) + 1; i < objects.size(); ) {
+    for (int i = covering.indexOf(covering.compactedHighWatermark()) + 1; i < objects.size(); ) {
       int count = countMergeable(objects.subList(i, Math.min(objects.size(), i + MAX_OBJECTS)));
       if (count > 1) {
         merges.add(objects.subList(i, i + count));

@@ -98,11 +98,11 @@ class CompactedLogRepairTest {
               /* readBytes= */ 2_000,
               /* eventBytes= */ 1_500,
               /* batchBytes= */ random.nextInt(300, 900));
-      LogCompactor cleaner =
+      LogCompactor compactor =
           new LogCompactor(
               new CompactionPassPlan(log, end, end, retained, new UUID(1, 2), false), sizes);
       while (replica.state.compaction().runningPass() != null) {
-        if (cleaner.step((from, until, bytes) -> read(replica, log, from, until), 1)
+        if (compactor.step((from, until, bytes) -> read(replica, log, from, until), 1)
             instanceof CompactionStepResult.Swept swept) {
           replica.write(swept.event());
           if (next < begin + 5 && random.nextBoolean()) {

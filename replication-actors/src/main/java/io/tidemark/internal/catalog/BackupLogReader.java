@@ -154,7 +154,7 @@ public final class BackupLogReader {
     // Only objects up to the last stable offset stay in the store. A later object's trailer may
     // record the outcome of a transaction that is still open in the backup.
     boolean staysTiered =
-        staysTiered(source.topicId(), restore, manifest) && found.cleanedHighWatermark() == 0;
+        staysTiered(source.topicId(), restore, manifest) && found.compactedHighWatermark() == 0;
     List<ObjectName> stable = staysTiered ? found.upTo(backedUpRange.stable()) : List.of();
     int count = stable.size();
     // A new follower takes its log start offset from the last remote object's trailer. Exclude
@@ -199,7 +199,7 @@ public final class BackupLogReader {
                   cover.endOffset(),
                   listing.backedUpRange().range().epochs()));
     }
-    long compactedHighWatermark = cover.cleanedHighWatermark();
+    long compactedHighWatermark = cover.compactedHighWatermark();
     boolean hasOtherCompactedVersion =
         log.endOffset() < compactedHighWatermark
             && log.compaction().highWatermark() != compactedHighWatermark;
@@ -278,8 +278,8 @@ public final class BackupLogReader {
 
   private static List<ObjectName> smallObjectsAt(CoveringObjects cover, long fromOffset) {
     long endOffset =
-        fromOffset < cover.cleanedHighWatermark()
-            ? cover.cleanedHighWatermark()
+        fromOffset < cover.compactedHighWatermark()
+            ? cover.compactedHighWatermark()
             : cover.endOffset();
     List<ObjectName> rest =
         cover.objects().subList(cover.indexOf(fromOffset), cover.indexOf(endOffset - 1) + 1);

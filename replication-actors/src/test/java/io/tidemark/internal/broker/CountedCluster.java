@@ -224,14 +224,14 @@ final class CountedCluster {
     }
 
     void handle(BrokerInput input) {
-      perform(up ? core.on(input, now) : List.of());
+      execute(up ? core.on(input, now) : List.of());
     }
 
     void handle(ReplicaNotice notice) {
-      perform(up ? core.handleReplicaNotice(notice, now) : List.of());
+      execute(up ? core.handleReplicaNotice(notice, now) : List.of());
     }
 
-    private void perform(List<BrokerEffect> effects) {
+    private void execute(List<BrokerEffect> effects) {
       for (BrokerEffect effect : effects) {
         if (effect instanceof BrokerEffect.SendToController send) {
           sendToController(
@@ -303,7 +303,7 @@ final class CountedCluster {
 
     void step(ReplicaInput input) {
       steps++;
-      core.on(input, now).forEach(this::perform);
+      core.on(input, now).forEach(this::execute);
       long deadline = core.nextDeadline(now);
       if (deadline < timerAt) {
         timerAt = deadline;
@@ -318,7 +318,7 @@ final class CountedCluster {
       }
     }
 
-    private void perform(ReplicaEffect effect) {
+    private void execute(ReplicaEffect effect) {
       if (effect instanceof ReplicaEffect.Persist persist) {
         node.useDisk(
             () ->

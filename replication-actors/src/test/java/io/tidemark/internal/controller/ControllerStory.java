@@ -30,12 +30,12 @@ public final class ControllerStory implements Story {
   public void run(Command command, Consumer<String> trace) {
     int records = command.verb().equals("controller") ? 0 : controller.batches.size();
     int warnings = controller.warnings.size();
-    perform(command);
+    execute(command);
     controller.batches.stream().skip(records).flatMap(List::stream).forEach(it -> show(it, trace));
     controller.warnings.stream().skip(warnings).forEach(it -> trace.accept("warning: " + it));
   }
 
-  private void perform(Command command) {
+  private void execute(Command command) {
     switch (command.verb()) {
       case "controller" -> {}
       case "start" -> command.numbers().forEach(controller::start);

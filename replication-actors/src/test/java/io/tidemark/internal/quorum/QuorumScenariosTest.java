@@ -105,7 +105,7 @@ class QuorumScenariosTest {
   }
 
   @Test
-  void s46_an_isolated_leader_resigns_and_answers_its_parked_fetches() {
+  void s46_an_isolated_leader_resigns_and_responds_to_its_parked_fetches() {
     LoneMember leader = LoneMember.leading();
     leader.handle(
         new QuorumInput.RequestReceived(

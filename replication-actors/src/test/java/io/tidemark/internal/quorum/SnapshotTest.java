@@ -233,7 +233,7 @@ class SnapshotTest {
   }
 
   @Test
-  void a_leader_answers_with_the_requested_snapshot_chunk() {
+  void a_leader_responds_with_the_requested_snapshot_chunk() {
     LoneMember leader = leadingWithSnapshot();
 
     leader.handle(

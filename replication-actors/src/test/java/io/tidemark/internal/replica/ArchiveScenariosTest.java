@@ -574,7 +574,7 @@ class ArchiveScenariosTest {
             baseObjectBetween(0, 3, /* epoch= */ 1),
             objectBetween(3, 4, /* epoch= */ 1)),
         partition.objects());
-    assertEquals(3, partition.coveringObjectsOf(1).cleanedHighWatermark());
+    assertEquals(3, partition.coveringObjectsOf(1).compactedHighWatermark());
     assertTrue(ArchiveListing.list(partition.folder).selectCovering(earlier).isComplete());
     assertFalse(
         ArchiveListing.list(partition.folder)

@@ -63,7 +63,7 @@ final class ArchivedPartition {
 
   ArchivedPartition(ReplicaTopicConfig config, int... ids) {
     scenario = new ReplicaScenario(ids).withTopicConfig(config);
-    scenario.effectInterceptor = this::perform;
+    scenario.effectInterceptor = this::execute;
     for (int id : ids) {
       scenario.replica(id).archive =
           new ArchiveSettings(
@@ -116,7 +116,7 @@ final class ArchivedPartition {
             new MemoryBudget(8 << 20).open(MemoryCategory.ARCHIVE, "cache")));
   }
 
-  private boolean perform(ScenarioReplica replica, ReplicaEffect effect) {
+  private boolean execute(ScenarioReplica replica, ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.RunArchiveTask use) {
       tasks.add(new Task(replica, use.task()));
     } else if (effect instanceof ReplicaEffect.ReadTrailer read) {

@@ -353,7 +353,7 @@ class MergeScenariosTest {
     scenario.advanceMs(CompactedPartition.DAY);
     partition.runUntilIdle();
 
-    assertEquals(4, partition.coveringObjectsOf(1).cleanedHighWatermark());
+    assertEquals(4, partition.coveringObjectsOf(1).compactedHighWatermark());
     assertEquals("0@1 deleted", recordsOf(partition.restored(before, false)).get(0));
   }
 }

@@ -48,7 +48,7 @@ public final class PartitionStory implements Story {
     scenario.onSend =
         packet ->
             showNew(packet.from() + " -> " + packet.to() + ": ", describe(packet.input()), trace);
-    perform(command);
+    execute(command);
     scenario.settle();
     if (scenario.state().leader() >= 0) {
       showNew("controller: ", decision(), trace);
@@ -58,7 +58,7 @@ public final class PartitionStory implements Story {
         (token, write) -> showNew(write, describeOutcome(scenario.produceResponse(token)), trace));
   }
 
-  private void perform(Command command) {
+  private void execute(Command command) {
     int id = command.number(0);
     switch (command.verb()) {
       case "partition" -> {}

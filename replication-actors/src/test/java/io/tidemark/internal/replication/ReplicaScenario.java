@@ -334,11 +334,11 @@ public final class ReplicaScenario {
   public void input(int id, ReplicaInput input) {
     ScenarioReplica replica = replicas.get(id);
     if (replica.up) {
-      replica.core.on(input, now).forEach(effect -> perform(replica, effect));
+      replica.core.on(input, now).forEach(effect -> execute(replica, effect));
     }
   }
 
-  private void perform(ScenarioReplica replica, ReplicaEffect effect) {
+  private void execute(ScenarioReplica replica, ReplicaEffect effect) {
     if (effectInterceptor.test(replica, effect)) {
       return;
     }
@@ -446,12 +446,12 @@ public final class ReplicaScenario {
 
   public void stepCompaction(int id) {
     ScenarioReplica replica = replicas.get(id);
-    LogCompactor cleaner = replica.runningCompaction;
+    LogCompactor compactor = replica.runningCompaction;
     replica.runningCompaction = null;
     BatchSource source =
-        (from, limit, bytes) -> replica.disk.read(cleaner.plan().log(), from, limit, bytes);
+        (from, limit, bytes) -> replica.disk.read(compactor.plan().log(), from, limit, bytes);
     CompactionStepResult progress =
-        replica.compactionFailure == null ? cleaner.step(source, wallClockMs()) : null;
+        replica.compactionFailure == null ? compactor.step(source, wallClockMs()) : null;
     input(
         id,
         new ReplicaInput.CompactionStepCompleted(

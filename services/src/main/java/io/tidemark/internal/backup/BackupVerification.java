@@ -99,7 +99,7 @@ final class BackupVerification {
                                 name.whole(),
                                 Math.max(
                                     cover.startOffset(),
-                                    name.base() == null ? cover.cleanedHighWatermark() : 0)));
+                                    name.base() == null ? cover.compactedHighWatermark() : 0)));
                 if (!cover.isComplete()) {
                   recordProblem(
                       folder.missingOffsetException(cover.firstMissingFrom(cover.startOffset())));

@@ -151,7 +151,7 @@ class StandbyTest {
             0);
   }
 
-  private void perform(List<CoordinatorRuntimeEffect> effects) {
+  private void execute(List<CoordinatorRuntimeEffect> effects) {
     for (CoordinatorRuntimeEffect effect : effects) {
       if (effect instanceof CoordinatorRuntimeEffect.Send send && send.broker() == 2) {
         requestToLeader = send;
@@ -162,7 +162,7 @@ class StandbyTest {
       } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
         compactionLimits.add(limit.offset());
       } else if (effect instanceof CoordinatorRuntimeEffect.Offload it) {
-        perform(standby.handleResponse(it.requestId(), it.work().get()));
+        execute(standby.handleResponse(it.requestId(), it.work().get()));
       }
     }
   }
@@ -187,13 +187,13 @@ class StandbyTest {
                 /* lastKnownElr= */ List.of(),
                 /* provisional= */ false)));
     fetch = null;
-    perform(standby.handleMetadataChange(image));
+    execute(standby.handleMetadataChange(image));
   }
 
   private void respondToFetch(FetchResponse response) {
     long id = fetch.requestId();
     fetch = null;
-    perform(standby.handleResponse(id, response));
+    execute(standby.handleResponse(id, response));
   }
 
   private void deliverRecords(long from, long to, FetchResponse.Cleaned compacted) {
@@ -323,13 +323,13 @@ class StandbyTest {
   private List<Long> readLocally() {
     List<Long> position = new ArrayList<>();
     var read = new RunQueries(PARTITION, /* linearizable= */ false, 0, LengthPrefixedList.EMPTY);
-    perform(standby.handleRequest(read, response -> position.add(host().appliedOffset())));
+    execute(standby.handleRequest(read, response -> position.add(host().appliedOffset())));
     return position;
   }
 
   private void leaderReportsHighWatermark(long offset) {
     var response = responseWithHighWatermark(offset);
-    perform(standby.handleResponse(requestToLeader.requestId(), response));
+    execute(standby.handleResponse(requestToLeader.requestId(), response));
   }
 
   @Test
@@ -346,7 +346,7 @@ class StandbyTest {
   void a_watch_supersedes_the_batch_fetch_whose_late_response_is_then_ignored() {
     CoordinatorRuntimeEffect.Send batchFetch = fetch;
 
-    perform(
+    execute(
         standby.handleRequest(
             new WatchQuery(PARTITION, 2, LengthPrefixedList.EMPTY), response -> {}));
     assertFalse(fetchesBatch());
@@ -376,7 +376,7 @@ class StandbyTest {
 
   @Test
   void a_local_read_also_waits_if_a_watch_has_only_just_ended_the_batching() {
-    perform(
+    execute(
         standby.handleRequest(
             new WatchQuery(PARTITION, 2, LengthPrefixedList.EMPTY), response -> {}));
 
@@ -388,7 +388,7 @@ class StandbyTest {
     List<Long> position = readLocally();
     assertEquals(ApplyBatching.CATCH_UP_NANOS, standby.nextDeadline());
 
-    perform(standby.atTime(standby.nextDeadline(), AgreedTime.exactly(0)).handleDeadline());
+    execute(standby.atTime(standby.nextDeadline(), AgreedTime.exactly(0)).handleDeadline());
 
     assertEquals(List.of(2L), position);
   }
@@ -405,7 +405,7 @@ class StandbyTest {
   }
 
   private void restartFromCheckpoint() {
-    perform(standby.prepareStop(() -> {}));
+    execute(standby.prepareStop(() -> {}));
     start();
   }
 
@@ -416,7 +416,7 @@ class StandbyTest {
   }
 
   private void tickAt(long seconds) {
-    perform(standby.atTime(seconds * 1_000_000_000L, AgreedTime.exactly(0)).handleTimePassed());
+    execute(standby.atTime(seconds * 1_000_000_000L, AgreedTime.exactly(0)).handleTimePassed());
   }
 
   @Test
@@ -454,7 +454,7 @@ class StandbyTest {
 
   @Test
   void a_checkpoint_older_than_the_last_compaction_is_deleted_if_it_cannot_be_replaced() {
-    perform(standby.prepareStop(() -> {}));
+    execute(standby.prepareStop(() -> {}));
     isDiskFull = true;
     deliverRecords(2, 4, compactedTo(4, /* tombstonesRemovedBelow= */ 0));
     tickAt(1);

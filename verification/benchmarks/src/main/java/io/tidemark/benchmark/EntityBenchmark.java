@@ -195,13 +195,13 @@ public final class EntityBenchmark {
     figures.keySet().removeIf(it -> it.startsWith("warm"));
     figures.put("events", written.get());
     figures.put("rareReadBytes", readRareTag(queries));
-    var cleaned =
+    var compactionResult =
         Tidemark.get(system).client().admin().compact("__journal").toCompletableFuture().join();
 
     figures.put("rareReadBytesCleaned", readRareTag(queries));
     figures.put(
         "journalBytes",
-        cleaned.replicas().stream().mapToLong(it -> it.remainingBytes()).sum() / processes.size());
+        compactionResult.replicas().stream().mapToLong(it -> it.remainingBytes()).sum() / processes.size());
   }
 
   private void withQueries(int count, IntFunction<Source<?, ?>> query, String round, int events)

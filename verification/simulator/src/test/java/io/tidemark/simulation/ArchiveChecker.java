@@ -475,7 +475,7 @@ public final class ArchiveChecker implements Workload {
                         && cover.startOffset() < cover.endOffset())
             .toList();
     boolean isSame =
-        cover.cleanedHighWatermark() == 0
+        cover.compactedHighWatermark() == 0
             ? buffersOf(written, cover.startOffset())
                 .equals(buffersOf(restored, cover.startOffset()))
             : CompactedTopicModel.liveOffsets(written, cover.startOffset())
@@ -485,7 +485,7 @@ public final class ArchiveChecker implements Workload {
           ARCHIVE_KEEPS_NEEDED_RECORDS,
           "%s gives another log than %s was".formatted(cover, backup.range));
     }
-    sim.coverage.count(cover.cleanedHighWatermark() == 0 ? "log-restored" : "base-restored");
+    sim.coverage.count(cover.compactedHighWatermark() == 0 ? "log-restored" : "base-restored");
     return true;
   }
 

@@ -67,7 +67,7 @@ public final class CompactionChecker implements Workload {
    * Returns limits so small that passes need several rounds and writes, and sometimes run out of
    * memory for marking obsolete records.
    */
-  CompactionSizes drawCleanerSizes() {
+  CompactionSizes drawCompactorSizes() {
     SeededRandom random = sim.random;
     return sim.mix.rewritesLogs() && sim.mix.hasTinyLimits()
         ? new CompactionSizes(

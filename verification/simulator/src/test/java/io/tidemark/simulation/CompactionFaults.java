@@ -96,7 +96,7 @@ final class CompactionFaults {
         (id, leader) -> {
           long isolationNanos = 1_200 * MS + salt.below(400 * MS);
           if (salt.happens(0.5)) {
-            leader.cleanerHangsUntil = sim.now + isolationNanos + 300 * MS;
+            leader.compactorHangsUntil = sim.now + isolationNanos + 300 * MS;
           }
           faults.depose(leader, isolationNanos);
         });

@@ -132,9 +132,9 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
       die();
       return;
     }
-    performGroupEffects(member.handleTimePassed(sim.now));
+    executeGroupEffects(member.handleTimePassed(sim.now));
     records.timePassed(sim.now);
-    perform(core.handleTimePassed(sim.now));
+    execute(core.handleTimePassed(sim.now));
     begin();
     clients.after(50 * MS, "copier ticks", () -> run(this::tick));
   }
@@ -174,7 +174,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   private void begin() {
     if (!busy && sim.transactions.needsMoreTransactions()) {
       busy = true;
-      perform(core.begin(sim.now));
+      execute(core.begin(sim.now));
     }
   }
 
@@ -277,10 +277,10 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
       return;
     }
     if (failed || !sim.transactions.needsCommit && random.happens(emitted.isEmpty() ? 0.4 : 0.03)) {
-      perform(core.abort(sim.now));
+      execute(core.abort(sim.now));
     } else {
       attempt.mayCommit = true;
-      perform(
+      execute(
           core.commit(
               emitted.isEmpty()
                   ? List.of()
@@ -289,7 +289,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     }
   }
 
-  private void perform(List<TransactionEffect> effects) {
+  private void execute(List<TransactionEffect> effects) {
     for (TransactionEffect effect : effects) {
       if (effect instanceof TransactionEffect.RequestMetadata send) {
         clients.describe(
@@ -297,7 +297,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
             it ->
                 run(
                     () ->
-                        perform(
+                        execute(
                             core.handleMetadata(
                                 send.topic(), it.topicId(), it.partitions(), sim.now))));
       } else if (effect instanceof TransactionEffect.SendTransactionRequest send) {
@@ -317,7 +317,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   }
 
   private void handleResponse(long requestId, Response response) {
-    run(() -> perform(core.handleResponse(requestId, response, sim.now)));
+    run(() -> execute(core.handleResponse(requestId, response, sim.now)));
   }
 
   private void handleTransactionEnded(TransactionEffect result) {
@@ -336,7 +336,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     busy = false;
     if (result instanceof TransactionEffect.Committed) {
       sim.transactions.needsCommit = false;
-      performGroupEffects(
+      executeGroupEffects(
           member.handleTransactionCommitted(List.copyOf(emitted.values()), sim.now));
       emitted.clear();
     }
@@ -352,7 +352,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
     }
   }
 
-  private void performGroupEffects(List<GroupMemberEffect> effects) {
+  private void executeGroupEffects(List<GroupMemberEffect> effects) {
     for (GroupMemberEffect effect : effects) {
       if (effect instanceof GroupMemberEffect.FindCoordinator) {
         clients.describe(TopicName.GROUPS, it -> handleCoordinatorFound(it.partitions().get(0)));
@@ -363,14 +363,14 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
             it ->
                 run(
                     () ->
-                        performGroupEffects(member.handleResponse(send.requestId(), it, sim.now))));
+                        executeGroupEffects(member.handleResponse(send.requestId(), it, sim.now))));
       } else if (effect instanceof GroupMemberEffect.Start start) {
         membership = member.membership();
         nextInputOffsets.put(
             start.partition().partition(), Math.max(0, start.partition().offset()));
       } else if (effect instanceof GroupMemberEffect.Revoke revoke) {
         nextInputOffsets.remove(revoke.partition());
-        performGroupEffects(
+        executeGroupEffects(
             member.handlePartitionStopped(
                 revoke.partition(), emitted.get(revoke.partition()), sim.now));
       } else if (effect instanceof GroupMemberEffect.Lost lost) {
@@ -387,7 +387,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   private void handleCoordinatorFound(PartitionState state) {
     run(
         () ->
-            performGroupEffects(
+            executeGroupEffects(
                 member.handleCoordinatorFound(state.leader(), state.leaderEpoch(), sim.now)));
   }
 

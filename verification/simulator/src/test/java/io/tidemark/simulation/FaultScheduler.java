@@ -359,7 +359,7 @@ public final class FaultScheduler {
       node.slowDiskUntil = 0;
       node.diskFullUntil = 0;
       node.diskHangsUntil = 0;
-      node.cleanerHangsUntil = 0;
+      node.compactorHangsUntil = 0;
       node.setClock(0, 1);
       node.hasJoined = true;
       if (!node.isUp()) {

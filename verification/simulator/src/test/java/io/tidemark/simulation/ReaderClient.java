@@ -75,7 +75,7 @@ final class ReaderClient {
   }
 
   private void read() {
-    perform(core.read(offset, lastEpoch, clients.random().happens(0.3) ? 1 : 4_096, sim.now));
+    execute(core.read(offset, lastEpoch, clients.random().happens(0.3) ? 1 : 4_096, sim.now));
   }
 
   private void tick() {
@@ -83,7 +83,7 @@ final class ReaderClient {
         TICK,
         "reader ticks",
         () -> {
-          perform(core.handleTimePassed(sim.now));
+          execute(core.handleTimePassed(sim.now));
           tick();
         });
   }
@@ -113,7 +113,7 @@ final class ReaderClient {
                       () -> {
                         isResponseCheckable = joined && checker.isHistoryIntactSince(epoch);
                         wasEpochValidated = leads;
-                        perform(requesting.handleResponse(requestId, response, sim.now));
+                        execute(requesting.handleResponse(requestId, response, sim.now));
                       });
                 });
           }
@@ -125,7 +125,7 @@ final class ReaderClient {
     clients.listOffsets(
         broker,
         request,
-        response -> perform(requesting.handleResponse(requestId, response, sim.now)));
+        response -> execute(requesting.handleResponse(requestId, response, sim.now)));
   }
 
   private void requestTopicMetadata() {
@@ -133,7 +133,7 @@ final class ReaderClient {
     clients.describe(
         topic,
         described ->
-            perform(
+            execute(
                 requesting.handleMetadata(
                     described.topicId(), described.partitions().get(partition), sim.now)));
   }
@@ -143,7 +143,7 @@ final class ReaderClient {
     clients.sendToController(
         new ConfirmForeignEpoch(topic, request.partition(), request.leaderEpoch()),
         response ->
-            perform(
+            execute(
                 requesting.handleControllerResponse(
                     request.requestId(), response.error(), sim.now)));
   }
@@ -167,7 +167,7 @@ final class ReaderClient {
   private void next() {
     if (clients.random().happens(0.1)) {
       seeksStart = false;
-      perform(core.listOffset(ListOffsetsRequest.Position.LATEST, -1, sim.now));
+      execute(core.listOffset(ListOffsetsRequest.Position.LATEST, -1, sim.now));
     } else {
       if (clients.random().happens(0.3)) {
         core = newCore();
@@ -204,7 +204,7 @@ final class ReaderClient {
     clients.after(
         20 * MS,
         "reader goes on",
-        () -> perform(core.listOffset(ListOffsetsRequest.Position.EARLIEST, -1, sim.now)));
+        () -> execute(core.listOffset(ListOffsetsRequest.Position.EARLIEST, -1, sim.now)));
   }
 
   /**
@@ -238,7 +238,7 @@ final class ReaderClient {
     }
   }
 
-  private void perform(List<ReaderEffect> effects) {
+  private void execute(List<ReaderEffect> effects) {
     for (ReaderEffect effect : effects) {
       if (effect instanceof ReaderEffect.Send send) {
         send(send);

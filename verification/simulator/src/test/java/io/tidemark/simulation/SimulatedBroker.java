@@ -85,7 +85,7 @@ public final class SimulatedBroker {
             new CatchUpScheduler(sim.topology.catchUps()),
             new CatchUpScheduler(sim.topology.catchUps()),
             new CatchUpScheduler(sim.topology.catchUps()),
-            new CompactionPermit(sim.compaction.drawCleanerSizes()),
+            new CompactionPermit(sim.compaction.drawCompactorSizes()),
             new TokenBucket(0),
             new FetchRetryPacer());
     this.core =
@@ -248,17 +248,17 @@ public final class SimulatedBroker {
 
   void handle(BrokerInput input) {
     if (isAlive()) {
-      core.on(input, node.clock()).forEach(this::perform);
+      core.on(input, node.clock()).forEach(this::execute);
     }
   }
 
   void handle(ReplicaNotice notice) {
     if (isAlive()) {
-      core.handleReplicaNotice(notice, node.clock()).forEach(this::perform);
+      core.handleReplicaNotice(notice, node.clock()).forEach(this::execute);
     }
   }
 
-  private void perform(BrokerEffect effect) {
+  private void execute(BrokerEffect effect) {
     if (effect instanceof BrokerEffect.SendToController send) {
       sendToController(
           send.request(),

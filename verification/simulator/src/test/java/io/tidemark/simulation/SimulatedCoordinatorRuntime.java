@@ -77,12 +77,12 @@ public final class SimulatedCoordinatorRuntime {
 
   private void deadlineReached() {
     if (!stopped) {
-      perform(core().handleDeadline());
+      execute(core().handleDeadline());
     }
   }
 
   void prepareStop() {
-    perform(core().prepareStop(() -> sim.coverage.count("checkpoint-at-stop")));
+    execute(core().prepareStop(() -> sim.coverage.count("checkpoint-at-stop")));
   }
 
   void stop() {
@@ -91,7 +91,7 @@ public final class SimulatedCoordinatorRuntime {
   }
 
   void imageChanged(MetadataImage image) {
-    perform(core().handleMetadataChange(image));
+    execute(core().handleMetadataChange(image));
   }
 
   /** Delivers the request in a later step, as an actor's mailbox would. */
@@ -101,7 +101,7 @@ public final class SimulatedCoordinatorRuntime {
 
   public void handleRequest(Request<?> request, Consumer<Response> onResponse) {
     if (!stopped) {
-      perform(core().handleRequest(request, onResponse));
+      execute(core().handleRequest(request, onResponse));
     }
   }
 
@@ -109,7 +109,7 @@ public final class SimulatedCoordinatorRuntime {
     return core.atTime(node.clock(), sim.clocks.agreedTime(broker));
   }
 
-  private void perform(List<CoordinatorRuntimeEffect> effects) {
+  private void execute(List<CoordinatorRuntimeEffect> effects) {
     for (CoordinatorRuntimeEffect effect : effects) {
       if (effect instanceof CoordinatorRuntimeEffect.Send send) {
         send(
@@ -171,7 +171,7 @@ public final class SimulatedCoordinatorRuntime {
           "coordinators tick",
           () -> {
             tickMs = 0;
-            perform(core().handleTimePassed());
+            execute(core().handleTimePassed());
           },
           () -> tick == ticks && !stopped);
     }
@@ -212,7 +212,7 @@ public final class SimulatedCoordinatorRuntime {
 
   private void handleResponse(long requestId, Response response) {
     if (broker.isAlive() && !stopped) {
-      perform(core().handleResponse(requestId, response));
+      execute(core().handleResponse(requestId, response));
     }
   }
 }

@@ -72,17 +72,17 @@ public final class SimulatedLeaseHolder {
 
   private void tick() {
     if (!sim.faults.isHealed()) {
-      perform(
+      execute(
           member.gossip()
               ? core.handleQuarantine()
               : core.handleTimePassed(member.view(), node.clock()));
-      join.decide(metadata, member.joinView(), Set.of(), node.clock()).forEach(this::perform);
+      join.decide(metadata, member.joinView(), Set.of(), node.clock()).forEach(this::execute);
     }
     check();
     node.after(TICK, Kind.TIMER, "lease tick", this::tick);
   }
 
-  private void perform(ClusterJoinCore.Effect effect) {
+  private void execute(ClusterJoinCore.Effect effect) {
     if (effect instanceof ClusterJoinCore.Effect.SendToController send) {
       broker.forwardToController(send.request(), response -> {});
     } else if (effect instanceof ClusterJoinCore.Effect.Restart) {
@@ -96,11 +96,11 @@ public final class SimulatedLeaseHolder {
 
   void imageChanged(MetadataImage image) {
     metadata = image;
-    perform(core.applyMetadata(image.nextOffset(), image.brokers().values(), node.clock()));
+    execute(core.applyMetadata(image.nextOffset(), image.brokers().values(), node.clock()));
     check();
   }
 
-  private void perform(List<FailoverEffect> effects) {
+  private void execute(List<FailoverEffect> effects) {
     for (FailoverEffect effect : effects) {
       if (effect instanceof FailoverEffect.RenewLease confirm) {
         confirm(confirm);

@@ -71,7 +71,7 @@ public final class SimulatedNode {
   public long readNanos;
 
   private final Map<SimulatedLog, Long> writingSince = new IdentityHashMap<>();
-  long cleanerHangsUntil;
+  long compactorHangsUntil;
   private boolean unclean;
   private boolean lost;
 

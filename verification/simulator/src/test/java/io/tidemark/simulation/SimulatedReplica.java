@@ -53,7 +53,7 @@ public final class SimulatedReplica {
   private final Map<Long, Runnable> rejectionsOnStop = new TreeMap<>();
   private boolean stopped;
   private BackupLogReader restored;
-  private final SimulatedCleaner cleaner = new SimulatedCleaner(this);
+  private final SimulatedCompactor compactor = new SimulatedCompactor(this);
   private final SimulatedArchiver archive;
   private final SimulatedDiskReads fetches;
   private final SimulatedDiskReads lookups;
@@ -180,7 +180,7 @@ public final class SimulatedReplica {
     sim.transactions.checkStep(this);
     for (ReplicaEffect effect : effects) {
       sim.coverageRecorder.countReplicaEffect(this, input, effect);
-      perform(effect);
+      execute(effect);
     }
     timer.set(core.nextDeadline(now));
   }
@@ -217,7 +217,7 @@ public final class SimulatedReplica {
             token, request, true, sim.clocks.agreedTime(broker).latestMs()));
   }
 
-  private void perform(ReplicaEffect effect) {
+  private void execute(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
       persist(persist.event());
     } else if (effect instanceof ReplicaEffect.Send send) {
@@ -296,9 +296,9 @@ public final class SimulatedReplica {
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       node.after(1, Kind.LOCAL, "retention", this::applyRetention);
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
-      cleaner.check();
+      compactor.check();
     } else if (effect instanceof ReplicaEffect.RunCompactionStep compact) {
-      cleaner.scheduleStep(compact.compactor());
+      compactor.scheduleStep(compact.compactor());
     } else if (effect instanceof ReplicaEffect.Report report) {
       if (sim.trace.isLive()) {
         sim.trace.note(node + " " + partition.partition() + ": " + report.message());

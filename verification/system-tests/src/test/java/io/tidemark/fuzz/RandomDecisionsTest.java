@@ -230,14 +230,14 @@ class RandomDecisionsTest {
           coordinators.atTime(now, AgreedTime.exactly(now / 1_000_000)).handleTimePassed());
       effects.addAll(coordinators.handleRequest(request, responses::add));
       while (!effects.isEmpty() && random.nextInt(20) > 0) {
-        perform(effects.remove());
+        execute(effects.remove());
       }
     }
 
     assertManySucceeded();
   }
 
-  private void perform(CoordinatorRuntimeEffect effect) {
+  private void execute(CoordinatorRuntimeEffect effect) {
     if (effect instanceof CoordinatorRuntimeEffect.Send it) {
       effects.addAll(coordinators.handleResponse(it.requestId(), responseOfLog(it.request())));
     } else if (effect instanceof CoordinatorRuntimeEffect.SendToController it) {

@@ -73,7 +73,7 @@ public final class LockClaim {
 
   /**
    * Returns the command to send now, if any. Call it after each input, and at {@link
-   * #nextDeadlineNanos}.
+   * #nextDeadline}.
    */
   public Optional<Acquire> poll(long nowNanos) {
     endIfLeaseExpired(nowNanos);
@@ -204,7 +204,7 @@ public final class LockClaim {
    * Returns when {@link #poll} must next be called to send a command or expire the lease, or {@code
    * NEVER}.
    */
-  public long nextDeadlineNanos() {
+  public long nextDeadline() {
     long sendDeadlineNanos =
         sentAtNanos == NOT_SENT && phase != Phase.ENDED ? nextSendNanos : NEVER;
     return phase == Phase.HELD ? Math.min(sendDeadlineNanos, heldUntilNanos) : sendDeadlineNanos;

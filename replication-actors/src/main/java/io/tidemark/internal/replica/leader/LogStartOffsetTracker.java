@@ -158,7 +158,7 @@ public final class LogStartOffsetTracker {
             fromOffset, tiering.localBytes(), minRetainedTimestamp(tiering.localMs(), check));
     if (localStart > fromOffset
         && log.startOffset()
-            >= Math.max(log.compaction().highWatermark(), objects.cleanedHighWatermark())) {
+            >= Math.max(log.compaction().highWatermark(), objects.compactedHighWatermark())) {
       requestedLocalStart = localStart;
       writeStartOffsets(step);
     }

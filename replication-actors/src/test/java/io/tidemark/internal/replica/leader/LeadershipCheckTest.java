@@ -54,7 +54,7 @@ class LeadershipCheckTest {
   }
 
   @Test
-  void the_latest_offset_is_answered_when_all_in_sync_replicas_confirm_the_leader() {
+  void the_latest_offset_is_returned_when_all_in_sync_replicas_confirm_the_leader() {
     long token = requestLatestOffset();
     assertNull(scenario.listOffsetsResponse(token));
 

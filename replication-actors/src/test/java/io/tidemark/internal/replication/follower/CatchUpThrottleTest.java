@@ -345,14 +345,14 @@ class CatchUpThrottleTest {
 
   private static ReplicationThrottle throttle(
       TokenBucket out, TokenBucket in, CatchUpScheduler far, CatchUpScheduler near) {
-    var cleaner = new CompactionPermit(CompactionSizes.DEFAULT);
+    var compactionPermit = new CompactionPermit(CompactionSizes.DEFAULT);
     return new ReplicationThrottle(
         out,
         in,
         far,
         near,
         new CatchUpScheduler(1),
-        cleaner,
+        compactionPermit,
         new TokenBucket(0),
         new FetchRetryPacer());
   }

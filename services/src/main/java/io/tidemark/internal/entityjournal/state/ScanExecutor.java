@@ -138,7 +138,7 @@ final class ScanExecutor {
     } else if (range.start() >= endOffset) {
       // The index rules out any match, so the log need not be read.
       List<ScannedRecord> entries = scan.findsLastPurge() ? lastPurges(scan) : List.of();
-      respond.accept(encodePage(/* isCut= */ false, endOffset, /* cleanedTo= */ 0, entries));
+      respond.accept(encodePage(/* isCut= */ false, endOffset, /* compactedTo= */ 0, entries));
     } else if (!canFetchAt(range.start())) {
       respond.accept(null);
     } else {
@@ -228,7 +228,7 @@ final class ScanExecutor {
   private @Nullable ByteBuffer buildPage(
       ScanRequest scan, long startOffset, long endOffset, FetchResponse fetched) {
     List<ScannedRecord> entries = new ArrayList<>();
-    long cleanedTo = fetched.cleaned().highWatermark();
+    long compactedTo = fetched.cleaned().highWatermark();
     long remainingBytes = Math.min(scan.maxBytes(), context.maxBytes() / 2);
     long nextOffset = startOffset;
     for (RecordBatch batch : RecordBatches.parse(fetched.records().duplicate())) {
@@ -245,7 +245,7 @@ final class ScanExecutor {
         if (entry != null) {
           remainingBytes -= entry.estimatedHeapBytes();
           if (remainingBytes < 0 && !entries.isEmpty()) {
-            return encodePage(/* isCut= */ true, entry.offset(), cleanedTo, entries);
+            return encodePage(/* isCut= */ true, entry.offset(), compactedTo, entries);
           }
           entries.add(entry);
         }
@@ -256,7 +256,7 @@ final class ScanExecutor {
         Math.min(endOffset, index.nextRange(scan.filter().terms(), nextOffset).start());
     return nextOffset == startOffset
         ? null
-        : encodePage(nextCandidateOffset < endOffset, nextCandidateOffset, cleanedTo, entries);
+        : encodePage(nextCandidateOffset < endOffset, nextCandidateOffset, compactedTo, entries);
   }
 
   /**
@@ -285,7 +285,7 @@ final class ScanExecutor {
 
   /** Encodes the response to a scan. {@link ScanPage} describes the parameters. */
   private ByteBuffer encodePage(
-      boolean isCut, long nextOffset, long cleanedTo, List<ScannedRecord> entries) {
+      boolean isCut, long nextOffset, long compactedTo, List<ScannedRecord> entries) {
     LogPosition end = positionAt(context.appliedOffset());
     return new ScanPage(
             /* diverges= */ false,
@@ -294,7 +294,7 @@ final class ScanExecutor {
             end,
             lastEntityOffset,
             purges.lastCommittedOffset(),
-            cleanedTo,
+            compactedTo,
             entries)
         .encode();
   }

@@ -71,7 +71,7 @@ final class CoordinatorFixture {
   void startCoordinator(int epoch, int partitions) {
     core = GroupCoordinator.create(new PartitionId(new UUID(9, 9), 0), epoch, settings);
     setPartitionCount(partitions);
-    perform(core.start());
+    execute(core.start());
   }
 
   /** The log is what was not deleted, and is written at once again. */
@@ -87,7 +87,7 @@ final class CoordinatorFixture {
   }
 
   void setTopics(Map<String, TopicIdAndPartitionCount> all) {
-    perform(core.handleTopicsChanged(all));
+    execute(core.handleTopicsChanged(all));
   }
 
   /** From now on what is written is not committed, until {@link #commitPendingWrite}. */
@@ -108,14 +108,14 @@ final class CoordinatorFixture {
     for (GroupRecord record : records) {
       log.add(new StoredRecord<>(end(), core.epoch(), record));
     }
-    perform(core.handleAppendCommitted(base));
+    execute(core.handleAppendCommitted(base));
   }
 
   private long end() {
     return log.isEmpty() ? 0 : log.get(log.size() - 1).offset() + 1;
   }
 
-  private void perform(List<CoordinatorEffect<GroupResponse, GroupRecord>> effects) {
+  private void execute(List<CoordinatorEffect<GroupResponse, GroupRecord>> effects) {
     for (CoordinatorEffect<GroupResponse, GroupRecord> effect : effects) {
       if (effect instanceof CoordinatorEffect.Append<GroupResponse, GroupRecord> append) {
         held = append.records();
@@ -123,7 +123,7 @@ final class CoordinatorFixture {
           commitPendingWrite();
         }
       } else if (effect instanceof CoordinatorEffect.Read) {
-        perform(core.replay(List.copyOf(log), end(), now));
+        execute(core.replay(List.copyOf(log), end(), now));
       } else if (effect instanceof CoordinatorEffect.Reply<GroupResponse, GroupRecord> reply) {
         replies.put(reply.token(), reply.response());
       } else if (effect
@@ -137,7 +137,7 @@ final class CoordinatorFixture {
 
   long send(GroupRequest request) {
     long token = nextToken++;
-    perform(core.on(token, request, now));
+    execute(core.on(token, request, now));
     return token;
   }
 
@@ -185,11 +185,11 @@ final class CoordinatorFixture {
 
   void advanceMillis(long ms) {
     now += ms * MS;
-    perform(core.handleTimePassed(now, EPOCH_MS + now / MS));
+    execute(core.handleTimePassed(now, EPOCH_MS + now / MS));
   }
 
   void stop() {
-    perform(core.stop());
+    execute(core.stop());
   }
 
   void assertWritten(GroupRecord record) {

@@ -75,7 +75,7 @@ public final class GroupSimulation {
                       /* retryBackoffMs= */ 100),
                   retentionMs));
       core.handleTopicsChanged(topics());
-      perform(core.start());
+      execute(core.start());
       tick();
     }
 
@@ -84,30 +84,30 @@ public final class GroupSimulation {
           50 * MS,
           () -> {
             if (!gone) {
-              perform(core.handleTimePassed(now, now / MS));
+              execute(core.handleTimePassed(now, now / MS));
               tick();
             }
           });
     }
 
     void topicsChanged() {
-      perform(core.handleTopicsChanged(topics()));
+      execute(core.handleTopicsChanged(topics()));
     }
 
     void handleRequest(GroupRequest request, ResponseHandler respond) {
       long token = nextToken++;
       pendingRequests.put(token, respond);
-      perform(core.on(token, request, now));
+      execute(core.on(token, request, now));
     }
 
     public void stop() {
       if (!gone) {
-        perform(core.stop());
+        execute(core.stop());
         gone = true;
       }
     }
 
-    private void perform(List<CoordinatorEffect<GroupResponse, GroupRecord>> effects) {
+    private void execute(List<CoordinatorEffect<GroupResponse, GroupRecord>> effects) {
       for (CoordinatorEffect<GroupResponse, GroupRecord> effect : effects) {
         if (effect instanceof CoordinatorEffect.Append<GroupResponse, GroupRecord> append) {
           log.append(this, append.records());
@@ -121,7 +121,7 @@ public final class GroupSimulation {
           after(
               delay(),
               () ->
-                  perform(gone ? List.of() : core.handleResponse(outgoing.requestId(), response)));
+                  execute(gone ? List.of() : core.handleResponse(outgoing.requestId(), response)));
         } else if (effect
             instanceof CoordinatorEffect.DeleteBefore<GroupResponse, GroupRecord> delete) {
           log.deleteBefore(delete.offset());
@@ -137,7 +137,7 @@ public final class GroupSimulation {
       List<StoredRecord<GroupRecord>> records = log.read(offset, 1 + random.nextInt(20));
       long next = records.isEmpty() ? offset : records.get(records.size() - 1).offset() + 1;
       count("loaded");
-      perform(core.replay(records, next, now));
+      execute(core.replay(records, next, now));
       if (core.epoch() == epoch) {
         oracle.checkLoadedOffsets(this);
       }
@@ -145,7 +145,7 @@ public final class GroupSimulation {
 
     public void appended(long baseOffset) {
       if (!gone) {
-        perform(core.handleAppendCommitted(baseOffset));
+        execute(core.handleAppendCommitted(baseOffset));
       }
     }
 

@@ -41,31 +41,31 @@ final class NativeCopier extends SimulatedCopier {
 
   @Override
   boolean step() {
-    perform(isLeaving ? core.leave(sim.now) : core.handleTimePassed(sim.now));
+    execute(isLeaving ? core.leave(sim.now) : core.handleTimePassed(sim.now));
     if (!isInTransaction()) {
       for (PartitionId partition : List.copyOf(revoking)) {
         drop(List.of(partition));
-        perform(core.handlePartitionStopped(partition, null, sim.now));
+        execute(core.handlePartitionStopped(partition, null, sim.now));
       }
     }
     return !isGone();
   }
 
-  private void perform(List<GroupMemberEffect> effects) {
-    effects.forEach(this::perform);
+  private void execute(List<GroupMemberEffect> effects) {
+    effects.forEach(this::execute);
   }
 
-  private void perform(GroupMemberEffect effect) {
+  private void execute(GroupMemberEffect effect) {
     if (effect instanceof GroupMemberEffect.FindCoordinator) {
       int leader = sim.leader;
       int epoch = sim.epoch;
-      sim.send(() -> whenAwake(() -> perform(core.handleCoordinatorFound(leader, epoch, sim.now))));
+      sim.send(() -> whenAwake(() -> execute(core.handleCoordinatorFound(leader, epoch, sim.now))));
     } else if (effect instanceof GroupMemberEffect.Send send) {
       sim.sendRequest(
           send.broker(),
           send.request(),
           response ->
-              whenAwake(() -> perform(core.handleResponse(send.requestId(), response, sim.now))));
+              whenAwake(() -> execute(core.handleResponse(send.requestId(), response, sim.now))));
     } else if (effect instanceof GroupMemberEffect.Start start) {
       positions.put(start.partition().partition(), Math.max(0, start.partition().offset()));
     } else if (effect instanceof GroupMemberEffect.Revoke revoke) {

@@ -58,7 +58,7 @@ final class SimulatedMember {
   }
 
   void leave() {
-    perform(core.leave(sim.now));
+    execute(core.leave(sim.now));
   }
 
   private void tick() {
@@ -69,7 +69,7 @@ final class SimulatedMember {
             return;
           }
           if (sim.now >= pausedUntil) {
-            perform(core.handleTimePassed(sim.now));
+            execute(core.handleTimePassed(sim.now));
             consume();
           }
           tick();
@@ -108,7 +108,7 @@ final class SimulatedMember {
   private void commit(CommittedOffset offset) {
     long token = nextToken++;
     commits.add(token);
-    perform(core.commit(token, List.of(offset), sim.now));
+    execute(core.commit(token, List.of(offset), sim.now));
   }
 
   /** What arrives while it is paused, it takes afterwards. */
@@ -120,17 +120,17 @@ final class SimulatedMember {
     }
   }
 
-  private void perform(List<GroupMemberEffect> effects) {
+  private void execute(List<GroupMemberEffect> effects) {
     for (GroupMemberEffect effect : new ArrayList<>(effects)) {
-      perform(effect);
+      execute(effect);
     }
   }
 
-  private void perform(GroupMemberEffect effect) {
+  private void execute(GroupMemberEffect effect) {
     if (effect instanceof GroupMemberEffect.FindCoordinator) {
       int leader = sim.leader;
       int epoch = sim.epoch;
-      sim.send(() -> whenAwake(() -> perform(core.handleCoordinatorFound(leader, epoch, sim.now))));
+      sim.send(() -> whenAwake(() -> execute(core.handleCoordinatorFound(leader, epoch, sim.now))));
     } else if (effect instanceof GroupMemberEffect.Send send) {
       if (send.request() instanceof Heartbeat) {
         offsetsAtLastHeartbeat = sim.oracle.offsets();
@@ -139,7 +139,7 @@ final class SimulatedMember {
           send.broker(),
           send.request(),
           response ->
-              whenAwake(() -> perform(core.handleResponse(send.requestId(), response, sim.now))));
+              whenAwake(() -> execute(core.handleResponse(send.requestId(), response, sim.now))));
     } else if (effect instanceof GroupMemberEffect.Start start) {
       PartitionId partition = start.partition().partition();
       sim.count("started");
@@ -176,6 +176,6 @@ final class SimulatedMember {
     if (sim.random.nextBoolean()) {
       commit(position);
     }
-    perform(core.handlePartitionStopped(partition, position, sim.now));
+    execute(core.handlePartitionStopped(partition, position, sim.now));
   }
 }

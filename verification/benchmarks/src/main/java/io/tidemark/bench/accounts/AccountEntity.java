@@ -77,25 +77,25 @@ final class AccountEntity extends AbstractPersistentActor {
     long number = Long.parseLong(command.substring(command.indexOf(' ') + 1));
     incarnation = incarnation == 0 ? System.nanoTime() : incarnation;
     if (number == balance + 1) {
-      persist(number, stored -> answer(command, ++balance));
+      persist(number, stored -> respond(command, ++balance));
     } else {
-      answer(command, balance);
+      respond(command, balance);
     }
   }
 
-  private void answer(String command, long now) {
-    String answer = command + " " + now + " " + owner + " " + System.nanoTime();
-    getSender().tell(answer + " " + incarnation + " " + failures.get(), ActorRef.noSender());
+  private void respond(String command, long now) {
+    String response = command + " " + now + " " + owner + " " + System.nanoTime();
+    getSender().tell(response + " " + incarnation + " " + failures.get(), ActorRef.noSender());
   }
 
   private void audit(String command) {
-    CompletionStage<String> answer =
+    CompletionStage<String> response =
         JournalQueries.get(system())
             .currentEventsByPersistenceId(persistenceId(), 1, Long.MAX_VALUE)
             .map(it -> it.event())
             .runWith(Sink.seq(), system())
             .thenApply(all -> command + " " + all.size() + " " + new HashSet<>(all).size());
-    Patterns.pipe(answer, getContext().getDispatcher()).to(getSender());
+    Patterns.pipe(response, getContext().getDispatcher()).to(getSender());
   }
 
   private ActorSystem<?> system() {

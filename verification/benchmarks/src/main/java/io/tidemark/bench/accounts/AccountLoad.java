@@ -137,7 +137,7 @@ public final class AccountLoad {
     private Receive depositing() {
       return receiveBuilder()
           .match(Integer.class, tick -> load.send(System.nanoTime()))
-          .match(String.class, answer -> load.answered(answer.split(" "), System.nanoTime()))
+          .match(String.class, response -> load.handleResponse(response.split(" "), System.nanoTime()))
           .build();
     }
   }
@@ -185,7 +185,7 @@ public final class AccountLoad {
    * Handles an audit reply, or a deposit reply: {@code account number balance owner time
    * incarnation failures}.
    */
-  private synchronized void answered(String[] words, long now) {
+  private synchronized void handleResponse(String[] words, long now) {
     int index = Integer.parseInt(words[0].substring("account-".length()));
     Depositor account = accounts[index];
     if (words[1].equals(AccountEntity.AUDIT)) {
@@ -193,20 +193,20 @@ public final class AccountLoad {
       return;
     }
     failures.merge(words[3], Long.parseLong(words[6]), Math::max);
-    long answeredAt = Long.parseLong(words[4]);
-    concurrent += account.incarnations.overlaps(Long.parseLong(words[5]), answeredAt) ? 1 : 0;
+    long respondedAtNanos = Long.parseLong(words[4]);
+    concurrent += account.incarnations.overlaps(Long.parseLong(words[5]), respondedAtNanos) ? 1 : 0;
     long number = Long.parseLong(words[1]);
     String owner = words[3];
     if (account.former.contains(owner)) {
       overlaps++;
-      delayed += answeredAt - account.takenAt < 0 ? 1 : 0;
+      delayed += respondedAtNanos - account.takenAt < 0 ? 1 : 0;
       return;
     }
     if (!owner.equals(account.owner) && failed.contains(account.owner)) {
       account.former.add(account.owner);
       away -= account.moves && account.backAt == 0 ? 1 : 0;
       account.backAt = now;
-      account.takenAt = answeredAt;
+      account.takenAt = respondedAtNanos;
     }
     account.owner = owner;
     if (number == account.number && !stopped) {

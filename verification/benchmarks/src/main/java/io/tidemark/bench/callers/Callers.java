@@ -48,7 +48,7 @@ public final class Callers {
 
   private final Service service;
   private final CallerLoad load;
-  private final Semaphore answered;
+  private final Semaphore requestPermits;
   private final Thread sender;
   private final SplittableRandom random = new SplittableRandom();
   private final Recorder latencies = new Recorder(3);
@@ -59,7 +59,7 @@ public final class Callers {
   Callers(Service service, CallerLoad load) {
     this.service = service;
     this.load = load;
-    answered = new Semaphore(load.inFlight());
+    requestPermits = new Semaphore(load.inFlight());
     sender = new Thread(this::generateLoad, "callers");
     sender.setDaemon(true);
     sender.start();
@@ -84,14 +84,14 @@ public final class Callers {
       while (dueAt - System.nanoTime() > 0) {
         LockSupport.parkNanos(dueAt - System.nanoTime());
       }
-      answered.acquireUninterruptibly();
+      requestPermits.acquireUninterruptibly();
       send(dueAt);
     }
   }
 
   private void addToCounters() {
     while (!stopped) {
-      answered.acquireUninterruptibly();
+      requestPermits.acquireUninterruptibly();
       send(System.nanoTime());
     }
   }
@@ -100,11 +100,11 @@ public final class Callers {
     Queue<Long> pauseEnds = new PriorityQueue<>();
     while (!stopped) {
       if (pauseEnds.isEmpty()) {
-        answered.acquireUninterruptibly();
-        answered.release();
+        requestPermits.acquireUninterruptibly();
+        requestPermits.release();
       }
       long now = System.nanoTime();
-      for (int left = answered.drainPermits(); left > 0; left--) {
+      for (int left = requestPermits.drainPermits(); left > 0; left--) {
         pauseEnds.add(now + (long) (random.nextExponential() * MEAN_PAUSE_NANOS));
       }
       LockSupport.parkNanos(TICK_NANOS);
@@ -113,7 +113,7 @@ public final class Callers {
         send(System.nanoTime());
       }
     }
-    answered.release(pauseEnds.size());
+    requestPermits.release(pauseEnds.size());
   }
 
   private Request drawRequest() {
@@ -140,7 +140,7 @@ public final class Callers {
       } else {
         failure = failed;
       }
-      answered.release();
+      requestPermits.release();
     };
   }
 
@@ -154,7 +154,7 @@ public final class Callers {
     stopped = true;
     sender.join(TimeUnit.MINUTES.toMillis(1));
     if (sender.isAlive()
-        || !answered.tryAcquire(load.inFlight(), 1, TimeUnit.MINUTES)
+        || !requestPermits.tryAcquire(load.inFlight(), 1, TimeUnit.MINUTES)
         || failure != null) {
       throw new IllegalStateException("a request failed or got no reply", failure);
     }

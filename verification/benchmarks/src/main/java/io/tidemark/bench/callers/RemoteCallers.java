@@ -45,13 +45,13 @@ public final class RemoteCallers {
 
   /** Starts the load that was prepared. */
   public void start() throws IOException {
-    askAll("start");
+    sendToAll("start");
   }
 
   /** Returns the latencies that all nodes have recorded since the previous call, in nanoseconds. */
   public Histogram takeLatencies() throws IOException {
     Histogram all = new Histogram(3);
-    for (DataInputStream in : askAll("latencies")) {
+    for (DataInputStream in : sendToAll("latencies")) {
       all.add(Histogram.decodeFromByteBuffer(ByteBuffer.wrap(in.readNBytes(in.readInt())), 0));
     }
     return all;
@@ -60,33 +60,33 @@ public final class RemoteCallers {
   /** Returns the number of calls. If one has failed, it throws, and the node prints why. */
   public long stop() throws IOException {
     long calls = 0;
-    for (DataInputStream in : askAll("stop")) {
+    for (DataInputStream in : sendToAll("stop")) {
       calls += in.readLong();
     }
     return calls;
   }
 
-  private List<DataInputStream> askAll(String question) throws IOException {
-    List<DataInputStream> answers = new ArrayList<>();
+  private List<DataInputStream> sendToAll(String request) throws IOException {
+    List<DataInputStream> responses = new ArrayList<>();
     for (Socket node : nodes) {
-      ask(node, question);
-      answers.add(new DataInputStream(node.getInputStream()));
+      sendRequest(node, request);
+      responses.add(new DataInputStream(node.getInputStream()));
     }
-    return answers;
+    return responses;
   }
 
-  private static void ask(Socket node, String question) throws IOException {
-    new DataOutputStream(node.getOutputStream()).writeUTF(question);
+  private static void sendRequest(Socket node, String request) throws IOException {
+    new DataOutputStream(node.getOutputStream()).writeUTF(request);
   }
 
   /** To be called in each node. It returns at once. */
   public static void serve(int port, Function<CallerLoad, Callers.Service> services) {
-    Thread thread = new Thread(() -> answer(port, services), "remote-callers");
+    Thread thread = new Thread(() -> serveRequests(port, services), "remote-callers");
     thread.setDaemon(true);
     thread.start();
   }
 
-  private static void answer(int port, Function<CallerLoad, Callers.Service> services) {
+  private static void serveRequests(int port, Function<CallerLoad, Callers.Service> services) {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setTcpNoDelay(true);
       var in = new DataInputStream(socket.getInputStream());

@@ -42,7 +42,7 @@ public final class BenchCluster {
   public static final int NODES = 3;
   public static final List<Integer> IDS = List.of(1, 2, 3);
 
-  private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long RESPONSE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long LOOK_MILLIS = 50;
   private static final int TAIL_LINES = 15;
 
@@ -61,7 +61,7 @@ public final class BenchCluster {
   private final Thread cleaner = new Thread(this::cleanUp, "bench-clean-up");
   private final AtomicBoolean cleaned = new AtomicBoolean();
   private ProcessCluster cluster;
-  private int questions;
+  private int requestCount;
 
   private BenchCluster(
       ClusterOptions options, ClusterSecurity.Mode mode, NodeOptions settings, ProgressBar progress)
@@ -202,16 +202,16 @@ public final class BenchCluster {
   }
 
   private List<String> ask(int id, boolean collect) throws Exception {
-    String question = (collect ? NodeCounters.COLLECT : "ask") + " " + ++questions;
-    nodes.process(id).getOutputStream().write((question + "\n").getBytes(UTF_8));
+    String request = (collect ? NodeCounters.COLLECT : "ask") + " " + ++requestCount;
+    nodes.process(id).getOutputStream().write((request + "\n").getBytes(UTF_8));
     nodes.process(id).getOutputStream().flush();
-    long until = System.nanoTime() + ANSWER_NANOS;
+    long until = System.nanoTime() + RESPONSE_TIMEOUT_NANOS;
     while (System.nanoTime() < until) {
       cluster.checkNodes();
-      List<String> answer =
+      List<String> response =
           Files.exists(countersOf(id)) ? Files.readAllLines(countersOf(id)) : List.of("");
-      if (answer.get(0).equals(question)) {
-        return answer;
+      if (response.get(0).equals(request)) {
+        return response;
       }
       TimeUnit.MILLISECONDS.sleep(1);
     }

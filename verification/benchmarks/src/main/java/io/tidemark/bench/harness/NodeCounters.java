@@ -30,36 +30,36 @@ public final class NodeCounters implements StorageMetrics {
   static final String COLLECT = "collect";
 
   private static final LongAdder COMMITS = new LongAdder();
-  private static final LongAdder FORCES = new LongAdder();
-  private static final LongAdder FORCE_NANOS = new LongAdder();
+  private static final LongAdder FLUSHES = new LongAdder();
+  private static final LongAdder FLUSH_NANOS = new LongAdder();
   private static final LongAdder BYTES = new LongAdder();
 
   static {
-    Thread answers = new Thread(NodeCounters::answer, "tidemark-bench-counters");
-    answers.setDaemon(true);
-    answers.start();
+    Thread responder = new Thread(NodeCounters::serveRequests, "tidemark-bench-counters");
+    responder.setDaemon(true);
+    responder.start();
   }
 
   /**
    * A node's storage and garbage collection counters since its start.
    *
    * @param commits the number of group commits
-   * @param forces the number of group commits that waited for an fsync
-   * @param forceNanos the total time of those fsyncs
+   * @param flushes the number of group commits that waited for an fsync
+   * @param flushNanos the total time of those fsyncs
    * @param bytes the size of the journal entries in all commits
    * @param heapBytes the heap currently in use
    * @param collectMillis the total time of garbage collections
    */
   public record Counts(
-      long commits, long forces, long forceNanos, long bytes, long heapBytes, long collectMillis) {
+      long commits, long flushes, long flushNanos, long bytes, long heapBytes, long collectMillis) {
 
     static final Counts NONE = new Counts(0, 0, 0, 0, 0, 0);
 
     static Counts now() {
       return new Counts(
           COMMITS.sum(),
-          FORCES.sum(),
-          FORCE_NANOS.sum(),
+          FLUSHES.sum(),
+          FLUSH_NANOS.sum(),
           BYTES.sum(),
           ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
           ManagementFactory.getGarbageCollectorMXBeans().stream()
@@ -78,15 +78,15 @@ public final class NodeCounters implements StorageMetrics {
 
     String text() {
       return "%s %s %s %s %s %s"
-          .formatted(commits, forces, forceNanos, bytes, heapBytes, collectMillis);
+          .formatted(commits, flushes, flushNanos, bytes, heapBytes, collectMillis);
     }
 
     /** Returns the increase of each counter, together with the current heap usage. */
     Counts since(Counts before) {
       return new Counts(
           commits - before.commits,
-          forces - before.forces,
-          forceNanos - before.forceNanos,
+          flushes - before.flushes,
+          flushNanos - before.flushNanos,
           bytes - before.bytes,
           heapBytes,
           collectMillis - before.collectMillis);
@@ -95,8 +95,8 @@ public final class NodeCounters implements StorageMetrics {
     Counts plus(Counts other) {
       return new Counts(
           commits + other.commits,
-          forces + other.forces,
-          forceNanos + other.forceNanos,
+          flushes + other.flushes,
+          flushNanos + other.flushNanos,
           bytes + other.bytes,
           heapBytes + other.heapBytes,
           collectMillis + other.collectMillis);
@@ -104,27 +104,27 @@ public final class NodeCounters implements StorageMetrics {
   }
 
   @Override
-  public void committed(int entries, long bytes, long forceNanos) {
+  public void committed(int entries, long bytes, long flushNanos) {
     COMMITS.increment();
     BYTES.add(bytes);
-    if (forceNanos > 0) {
-      FORCES.increment();
-      FORCE_NANOS.add(forceNanos);
+    if (flushNanos > 0) {
+      FLUSHES.increment();
+      FLUSH_NANOS.add(flushNanos);
     }
   }
 
-  private static void answer() {
+  private static void serveRequests() {
     Path file = Path.of(System.getProperty(FILE));
     Path fresh = file.resolveSibling(file.getFileName() + ".new");
-    BufferedReader questions = new BufferedReader(new InputStreamReader(System.in, UTF_8));
+    BufferedReader requests = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     try {
-      String question;
-      while ((question = questions.readLine()) != null) {
-        if (question.startsWith(COLLECT)) {
+      String request;
+      while ((request = requests.readLine()) != null) {
+        if (request.startsWith(COLLECT)) {
           System.gc();
         }
         Files.writeString(
-            fresh, String.join("\n", question, Counts.now().text(), JvmCounters.now().text()));
+            fresh, String.join("\n", request, Counts.now().text(), JvmCounters.now().text()));
         Files.move(
             fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
       }

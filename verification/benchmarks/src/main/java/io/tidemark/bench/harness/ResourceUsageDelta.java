@@ -63,8 +63,8 @@ public record ResourceUsageDelta(
             per(written, records * BenchCluster.NODES),
             1)
         .add("commits", "group commits, all nodes", counts.commits(), 0)
-        .add("fsyncs", "  that waited for the disk (fsync)", counts.forces(), 0)
-        .add("fsyncMillis", "  ms each", per(counts.forceNanos() / 1e6, counts.forces()), 3)
+        .add("fsyncs", "  that waited for the disk (fsync)", counts.flushes(), 0)
+        .add("fsyncMillis", "  ms each", per(counts.flushNanos() / 1e6, counts.flushes()), 3)
         .add("othersCpuPercent", "CPU share of other processes, %", othersPercent, 1);
   }
 

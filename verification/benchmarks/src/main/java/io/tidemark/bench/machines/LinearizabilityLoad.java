@@ -107,7 +107,7 @@ public final class LinearizabilityLoad {
 
   private void holdOnce(Locks own) throws Exception {
     String name = "lock-" + lockOperations.addAndGet(2) / OPERATIONS_PER_KEY;
-    long askedAt = System.nanoTime();
+    long requestedAtNanos = System.nanoTime();
     FencedLock lock = own.acquire(name, TIME_TO_LIVE);
     CompletableFuture<Long> granted = lock.granted().toCompletableFuture();
     while (!granted.isDone()) {
@@ -118,10 +118,10 @@ public final class LinearizabilityLoad {
       }
     }
     long token = await(granted);
-    locks.add(name, new LockOperation.Acquire(token), askedAt, System.nanoTime());
+    locks.add(name, new LockOperation.Acquire(token), requestedAtNanos, System.nanoTime());
     Thread.sleep(PAUSE_MILLIS);
     long now = System.nanoTime();
-    long heldAt = lock.isHeld() ? now : askedAt;
+    long heldAt = lock.isHeld() ? now : requestedAtNanos;
     long end = OperationHistory.NEVER;
     try {
       await(lock.release());

@@ -134,7 +134,7 @@ public final class ShopService implements Callers.Service {
   }
 
   private static <S> long sum(List<MachineRef<S>> machines, Query<S, Long> query) {
-    List<CompletionStage<Long>> answers = machines.stream().map(it -> it.ask(query)).toList();
-    return answers.stream().mapToLong(it -> it.toCompletableFuture().join()).sum();
+    List<CompletionStage<Long>> replies = machines.stream().map(it -> it.ask(query)).toList();
+    return replies.stream().mapToLong(it -> it.toCompletableFuture().join()).sum();
   }
 }

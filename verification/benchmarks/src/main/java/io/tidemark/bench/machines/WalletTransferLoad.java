@@ -114,7 +114,7 @@ public final class WalletTransferLoad {
     return new Faults(found.skipped() + Math.max(0, coins - found.arrived()), found.repeated());
   }
 
-  private <R> void untilAnswered(Supplier<CompletionStage<R>> call, Consumer<R> then) {
+  private <R> void retryUntilReply(Supplier<CompletionStage<R>> call, Consumer<R> then) {
     call.get()
         .whenComplete(
             (reply, failure) -> {
@@ -122,7 +122,7 @@ public final class WalletTransferLoad {
                 then.accept(reply);
               } else {
                 failures.accept(failure.toString());
-                LATER.execute(() -> untilAnswered(call, then));
+                LATER.execute(() -> retryUntilReply(call, then));
               }
             });
   }
@@ -156,7 +156,7 @@ public final class WalletTransferLoad {
     }
 
     private void pay(long coin) {
-      untilAnswered(
+      retryUntilReply(
           () -> payer.ask(new WalletsExtension.Pay(payee.id(), coin, mode == Mode.RECEIPTS)),
           reply -> {
             paid = coin;
@@ -169,7 +169,7 @@ public final class WalletTransferLoad {
     }
 
     private void awaitArrival() {
-      untilAnswered(
+      retryUntilReply(
           () -> (mode == Mode.RECEIPTS ? payer : payee).ask(new WalletsExtension.Get()),
           wallet -> {
             if (wallet.arrived() < paid) {

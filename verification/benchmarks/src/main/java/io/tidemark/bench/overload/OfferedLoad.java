@@ -26,15 +26,15 @@ final class OfferedLoad {
   /** The results of the calls of one phase, so far. */
   static final class Phase {
     final AckRecorder inTime = new AckRecorder(1);
-    final AckRecorder refused = new AckRecorder(1);
+    final AckRecorder rejected = new AckRecorder(1);
     long offered;
   }
 
   private final SlowCountersExtension.Target target;
   private final int inFlight;
   private final Duration timeout;
-  private final LongAdder answered = new LongAdder();
-  private final LongAdder refused = new LongAdder();
+  private final LongAdder replyCount = new LongAdder();
+  private final LongAdder rejected = new LongAdder();
   private long made;
 
   /**
@@ -83,19 +83,19 @@ final class OfferedLoad {
             (sum, failure) -> {
               long now = System.nanoTime();
               if (failure == null) {
-                answered.increment();
+                replyCount.increment();
                 if (now - since <= timeout.toNanos()) {
                   phase.inTime.acknowledged(0, since, now);
                 }
-              } else if (isRefusal(FailureCauses.unwrap(failure))) {
-                refused.increment();
-                phase.refused.acknowledged(0, since, now);
+              } else if (isRejection(FailureCauses.unwrap(failure))) {
+                rejected.increment();
+                phase.rejected.acknowledged(0, since, now);
               }
               ended.run();
             });
   }
 
-  private static boolean isRefusal(Throwable cause) {
+  private static boolean isRejection(Throwable cause) {
     return cause instanceof RejectedExecutionException
         || cause instanceof MachineException it && !it.isOutcomeUnknown();
   }
@@ -109,8 +109,8 @@ final class OfferedLoad {
             .toList()) {
       ran += await(sum);
       made++;
-      answered.increment();
+      replyCount.increment();
     }
-    return ran >= answered.sum() && ran <= made - refused.sum();
+    return ran >= replyCount.sum() && ran <= made - rejected.sum();
   }
 }

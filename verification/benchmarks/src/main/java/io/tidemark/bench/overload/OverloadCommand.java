@@ -135,18 +135,18 @@ public final class OverloadCommand implements Callable<Integer> {
       double offered = phase.offered / (capacity * time.seconds());
       load.offer(LIGHT * capacity, RECOVERY_SECONDS);
       double after = latencyMs(load, capacity);
-      long others = phase.offered - phase.inTime.acknowledged() - phase.refused.acknowledged();
+      long others = phase.offered - phase.inTime.acknowledged() - phase.rejected.acknowledged();
       String key = name + factor;
       String where = "%s at %s times the capacity: ".formatted(name, factor);
       figures
           .add(key + "Offered", "  offered, times the capacity", offered, 1)
           .add(key + "InTime", "    answered in time, % of capacity", percent, 0)
           .add(key + "AnswerMs", "    an answer, p50, ms", millis(phase.inTime, 50), 1)
-          .add(key + "RefusalMs", "    a refusal, p50, ms", millis(phase.refused, 50), 1)
+          .add(key + "RefusalMs", "    a refusal, p50, ms", millis(phase.rejected, 50), 1)
           .add(key + "Unknown", "    late, or outcome unknown", others, 0)
           .add(key + "AfterMs", "    latency 2 s later, p90, ms", after, 1)
           .faultIf(offered < 0.95 * factor, where + "the caller is too slow; raise --work")
-          .faultIf(phase.refused.acknowledged() == 0, where + "no request was refused")
+          .faultIf(phase.rejected.acknowledged() == 0, where + "no request was refused")
           .faultIf(percent < LEAST_PERCENT, where + "too few answers in time")
           .faultIf(!(after <= 2 * normal + JITTER_MS), where + "latency is not normal afterwards");
     }

@@ -184,7 +184,7 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void onMetadataChanged(MetadataChanged changed) {
     MetadataImage metadata = changed.metadata();
-    executeEffects(
+    execute(
         core.applyMetadata(metadata.nextOffset(), metadata.brokers().values(), nowNanos()));
     durations.applyMetadata(metadata.brokers().values(), controllerId(), nowNanos());
     // React to a newly fenced member immediately instead of at the next tick.
@@ -225,7 +225,7 @@ final class FailoverActor extends AbstractActorWithTimers {
       return;
     }
     ClusterMembershipView view = membership.read();
-    executeEffects(core.handleTimePassed(view, nowNanos()));
+    execute(core.handleTimePassed(view, nowNanos()));
     providerSwitch.applyRule(core.downingRule());
     // Without a lease, the expiry can be Long.MIN_VALUE, which would overflow in the gate.
     gate.openUntil(clockOriginNanos + Math.max(-1, core.leaseExpiryNanos()));
@@ -269,11 +269,11 @@ final class FailoverActor extends AbstractActorWithTimers {
         membership.read().others().stream()
             .anyMatch(member -> member.uid() == event.remoteAddress().uid());
     if (byMember) {
-      executeEffects(core.handleQuarantine());
+      execute(core.handleQuarantine());
     }
   }
 
-  private void executeEffects(List<FailoverEffect> effects) {
+  private void execute(List<FailoverEffect> effects) {
     for (FailoverEffect effect : effects) {
       if (effect instanceof FailoverEffect.RenewLease renewal) {
         sendLeaseRenewal(renewal);

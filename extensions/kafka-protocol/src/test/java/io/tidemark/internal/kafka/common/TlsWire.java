@@ -19,7 +19,7 @@ import org.apache.kafka.common.requests.RequestUtils;
 
 /** Sends Kafka's requests as they are, to a port whose certificate is in the given file. */
 final class TlsWire implements AutoCloseable {
-  private final Queue<RequestHeader> unanswered = new ArrayDeque<>();
+  private final Queue<RequestHeader> pendingRequests = new ArrayDeque<>();
   private final SSLSocket socket;
   private int correlation;
 
@@ -40,7 +40,7 @@ final class TlsWire implements AutoCloseable {
         RequestUtils.serialize(header.data(), header.headerVersion(), request, (short) version);
     ByteBuffer frame = ByteBuffer.allocate(4 + bytes.remaining()).putInt(bytes.remaining());
     socket.getOutputStream().write(frame.put(bytes).array());
-    unanswered.add(header);
+    pendingRequests.add(header);
     return this;
   }
 
@@ -48,7 +48,7 @@ final class TlsWire implements AutoCloseable {
   AbstractResponse receive() throws IOException {
     DataInputStream in = new DataInputStream(socket.getInputStream());
     ByteBuffer responseBytes = ByteBuffer.wrap(in.readNBytes(in.readInt()));
-    return AbstractResponse.parseResponse(responseBytes, unanswered.remove());
+    return AbstractResponse.parseResponse(responseBytes, pendingRequests.remove());
   }
 
   @Override

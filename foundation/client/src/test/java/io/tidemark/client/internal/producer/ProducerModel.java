@@ -151,7 +151,7 @@ public final class ProducerModel {
             : (Partitioner.murmur2(key) & Integer.MAX_VALUE) % logs.size();
     unsettled.put(token, new Sent(size, expected));
     ByteBuffer value = ByteBuffer.allocate(size).putLong(0, token);
-    perform(
+    execute(
         core.send(
             ProducerFixture.outgoing(new ProducerRecord<>("topic", explicit, key, value), token),
             now));
@@ -160,7 +160,7 @@ public final class ProducerModel {
   private void flush() {
     long token = nextToken++;
     flushes.put(token, new HashSet<>(unsettled.keySet()));
-    perform(core.flush(token, now));
+    execute(core.flush(token, now));
   }
 
   private void deliverRequest(int broker, boolean mayFail) {
@@ -211,9 +211,9 @@ public final class ProducerModel {
   private void deliverResponse(boolean mayFail) {
     QueuedResponse queued = responses.poll();
     if (queued != null && !(mayFail && happens(0.05))) {
-      perform(core.handleProduceResponse(queued.requestId(), queued.response(), now));
+      execute(core.handleProduceResponse(queued.requestId(), queued.response(), now));
       if (mayFail && happens(0.02)) {
-        perform(core.handleProduceResponse(queued.requestId(), queued.response(), now));
+        execute(core.handleProduceResponse(queued.requestId(), queued.response(), now));
       }
     }
   }
@@ -231,7 +231,7 @@ public final class ProducerModel {
 
   private void advanceMillis(int millis) {
     now += millis * MS;
-    perform(core.handleTimePassed(now));
+    execute(core.handleTimePassed(now));
   }
 
   /** What one of the brokers knows: not always the newest, and not always anything. */
@@ -247,14 +247,14 @@ public final class ProducerModel {
         List<Integer> all = List.of(0, 1, 2);
         states.add(new PartitionState(all, all, List.of(), leader, epoch, epoch, false));
       }
-      perform(
+      execute(
           unknown && happens(0.3)
               ? core.handleMetadata(null, 0, List.of(), now)
               : core.handleMetadata(TOPIC, MAX_BATCH_BYTES, states, now));
     }
     if (producerIdRequested) {
       producerIdRequested = false;
-      perform(
+      execute(
           core.handleProducerIdResponse(
               idRequest,
               unknown && happens(0.3)
@@ -275,7 +275,7 @@ public final class ProducerModel {
 
   private ProducerEffect.Failed lastFailure;
 
-  private void perform(List<ProducerEffect> effects) {
+  private void execute(List<ProducerEffect> effects) {
     for (ProducerEffect effect : effects) {
       if (effect instanceof ProducerEffect.SendBatch send) {
         requests.get(send.leaderId()).add(send);

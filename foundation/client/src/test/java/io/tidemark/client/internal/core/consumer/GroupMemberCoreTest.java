@@ -269,7 +269,7 @@ class GroupMemberCoreTest {
   }
 
   @Test
-  void a_commit_goes_to_the_new_coordinator_when_the_old_one_does_not_answer() {
+  void a_commit_goes_to_the_new_coordinator_when_the_old_one_does_not_respond() {
     joinWith(P0);
     commit(1, P0, 8);
 

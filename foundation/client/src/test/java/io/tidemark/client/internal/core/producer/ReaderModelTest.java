@@ -161,7 +161,7 @@ class ReaderModelTest {
       if (!inFlight.isEmpty()) {
         inFlight.remove(random.nextInt(inFlight.size())).run();
       }
-      perform(reader.handleTimePassed(now));
+      execute(reader.handleTimePassed(now));
     }
 
     private void enqueueResponse(Runnable delivery) {
@@ -172,10 +172,10 @@ class ReaderModelTest {
     }
 
     private void read() {
-      perform(reader.read(position, lastEpoch, 100, now));
+      execute(reader.read(position, lastEpoch, 100, now));
     }
 
-    private void perform(List<ReaderEffect> effects) {
+    private void execute(List<ReaderEffect> effects) {
       ReaderCore requesting = reader;
       for (ReaderEffect effect : effects) {
         if (effect instanceof ReaderEffect.RequestMetadata) {
@@ -214,7 +214,7 @@ class ReaderModelTest {
           if (!isAnyLost) {
             assertThat(position).as("a position that is out of range").isLessThan(start);
           }
-          perform(reader.listOffset(Position.EARLIEST, -1, now));
+          execute(reader.listOffset(Position.EARLIEST, -1, now));
         } else if (effect instanceof ReaderEffect.ForeignOffset) {
           throw new AssertionError("the position is from this log: " + effect);
         } else if (effect instanceof ReaderEffect.Truncated truncated) {
@@ -230,7 +230,7 @@ class ReaderModelTest {
     /** One that has made way for the next receives nothing any more. */
     private void deliverResponse(ReaderCore requesting, Supplier<List<ReaderEffect>> delivery) {
       if (requesting == reader) {
-        perform(delivery.get());
+        execute(delivery.get());
       }
     }
 

@@ -76,16 +76,16 @@ public final class SimProducer {
   public void send(long token, int partition, long timestamp, ByteBuffer value, long now) {
     ProducerRecord<ByteBuffer, ByteBuffer> record =
         new ProducerRecord<>(topic, partition, timestamp, null, value, List.of());
-    perform(core.send(ProducerFixture.outgoing(keyAssigner.apply(record), token), now));
+    execute(core.send(ProducerFixture.outgoing(keyAssigner.apply(record), token), now));
   }
 
   public void handleProduceResponse(long requestId, ProduceResponse response, long now) {
-    perform(core.handleProduceResponse(requestId, response, now));
+    execute(core.handleProduceResponse(requestId, response, now));
   }
 
   public void handleTopicMetadata(
       UUID topic, int maxBatchBytes, List<PartitionState> partitions, long now) {
-    perform(core.handleMetadata(topic, maxBatchBytes, partitions, now));
+    execute(core.handleMetadata(topic, maxBatchBytes, partitions, now));
   }
 
   public void begin(TransactionalProducer producer) {
@@ -93,18 +93,18 @@ public final class SimProducer {
   }
 
   public void handleProducerIdResponse(long requestId, ControllerResponse response, long now) {
-    perform(core.handleProducerIdResponse(requestId, response, now));
+    execute(core.handleProducerIdResponse(requestId, response, now));
   }
 
   public void timePassed(long now) {
-    perform(core.handleTimePassed(now));
+    execute(core.handleTimePassed(now));
   }
 
   public boolean isIdle() {
     return core.isIdle();
   }
 
-  private void perform(List<ProducerEffect> effects) {
+  private void execute(List<ProducerEffect> effects) {
     for (ProducerEffect effect : effects) {
       if (effect instanceof SendBatch send) {
         shell.send(send.requestId(), send.leaderId(), send.request());

@@ -16,7 +16,7 @@ import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
  * replica's actor does. Some steps are delayed, so that appends, truncations and crashes can happen
  * in the middle of a compaction pass.
  */
-final class SimulatedCleaner {
+final class SimulatedCompactor {
   private final SimulatedReplica replica;
 
   /** The cleaner whose next step has not run yet. */
@@ -24,7 +24,7 @@ final class SimulatedCleaner {
 
   private boolean running;
 
-  SimulatedCleaner(SimulatedReplica replica) {
+  SimulatedCompactor(SimulatedReplica replica) {
     this.replica = replica;
   }
 
@@ -46,39 +46,39 @@ final class SimulatedCleaner {
    * Schedules the cleaner's next step. Most of its steps run within the current event, so that
    * compaction does not use up the simulation's events.
    */
-  void scheduleStep(LogCompactor cleaner) {
+  void scheduleStep(LogCompactor compactor) {
     Simulation sim = replica.node.sim;
     boolean slow = sim.random.happens(0.15);
     if (running && !slow) {
-      next = cleaner;
+      next = compactor;
     } else {
       replica.node.after(
-          slow ? sim.random.below(10 * MS) : 0, Kind.DISK, "the cleaner reads", () -> run(cleaner));
+          slow ? sim.random.below(10 * MS) : 0, Kind.DISK, "the cleaner reads", () -> run(compactor));
     }
   }
 
   private void run(LogCompactor first) {
-    if (replica.node.cleanerHangsUntil > replica.node.sim.now) {
+    if (replica.node.compactorHangsUntil > replica.node.sim.now) {
       replica.node.after(50 * MS, Kind.DISK, "the cleaner hangs", () -> run(first));
       return;
     }
     running = true;
     for (next = first; next != null && !replica.isStopped(); ) {
-      LogCompactor cleaner = next;
+      LogCompactor compactor = next;
       next = null;
-      replica.handle(step(cleaner));
+      replica.handle(step(compactor));
     }
     running = false;
   }
 
   /** Runs one step. Its input may have been deleted only if the pass has been abandoned. */
-  private ReplicaInput step(LogCompactor cleaner) {
+  private ReplicaInput step(LogCompactor compactor) {
     Simulation sim = replica.node.sim;
-    LogState read = cleaner.plan().log();
+    LogState read = compactor.plan().log();
     try {
       BatchSource source = (from, limit, bytes) -> replica.log.read(read, from, limit, bytes);
       return new ReplicaInput.CompactionStepCompleted(
-          cleaner.step(source, sim.now / MS), null, replica.node.space);
+          compactor.step(source, sim.now / MS), null, replica.node.space);
     } catch (IllegalStateException e) {
       CompactionState.RunningPass pass = replica.log.state().compaction().runningPass();
       if (pass != null

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Test;
  * Files and directories that were made, renamed or removed while their directory could not be
  * flushed: a later start must not treat them as durable.
  */
-class UnforcedNamesTest {
+class FailedDirectoryFlushTest {
   private static final SnapshotFiles.Content STATE =
       new SnapshotFiles.Content(1, "m", new byte[] {1, 2, 3});
 

@@ -55,7 +55,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Which records survive a pass, and how they are read. */
-class CleanerTest {
+class LogCompactorTest {
   private static final long TIME = ScenarioBatches.TIMESTAMP;
   private static final int LOG_APPEND_TIME_ATTRIBUTE = 8;
 

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * A classic persistent actor sees its writes, what it deferred behind them and what was rejected in
  * the order in which it asked.
  */
-class AnswersInOrderTest {
+class ResponseOrderTest {
   private static final int ROUNDS = 200;
 
   /** Cannot be serialized. */

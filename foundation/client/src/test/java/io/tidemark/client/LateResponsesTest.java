@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Brokers respond to a request only after the client has begun its next attempt. */
-class LateAnswersTest implements BrokerTransport {
+class LateResponsesTest implements BrokerTransport {
 
   private static final TopicDescribed TOPIC =
       new TopicDescribed(

@@ -27,7 +27,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Replicas that were unreachable while their leader compacted its log. */
-class CleanedLogReplicationTest {
+class CompactedLogReplicationTest {
   private static final int A = 1;
   private static final int B = 2;
 
