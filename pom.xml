@@ -902,7 +902,7 @@
                     <arg>--should-stop=ifError=FLOW</arg>
                     <!-- Picocli initializes the fields that have its annotations. -->
                     <!-- Records carry byte arrays on purpose. The last two checks ask for further libraries. -->
-                    <arg>-Xplugin:ErrorProne -XepOpt:NullAway:OnlyNullMarked=true -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Mixin,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:ReferenceEquality:OFF -Xep:OperatorPrecedence:OFF -Xep:FutureReturnValueIgnored:OFF -Xep:ArrayRecordComponent:OFF -Xep:AnnotateFormatMethod:OFF -Xep:StringSplitter:OFF</arg>
+                    <arg>-Xplugin:ErrorProne -XepOpt:NullAway:AnnotatedPackages=io.tidemark -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Mixin,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:ReferenceEquality:OFF -Xep:OperatorPrecedence:ERROR -Xep:FutureReturnValueIgnored:OFF -Xep:ArrayRecordComponent:OFF -Xep:AnnotateFormatMethod:OFF -Xep:StringSplitter:OFF</arg>
                   </compilerArgs>
                   <annotationProcessorPaths>
                     <path>
