@@ -61,7 +61,10 @@ final class MachineMessageCodec {
       // A message may have failed because the receiving type is gone, and with it its codecs.
       Object request;
       if (receiver == null) {
-        request = senderCodecs.forCommandsAndQueries(classesWithFailureHandler).decodeNonNull(result.request());
+        request =
+            senderCodecs
+                .forCommandsAndQueries(classesWithFailureHandler)
+                .decodeNonNull(result.request());
       } else {
         request = receiver.decodeCall(result.request());
       }

@@ -41,7 +41,11 @@ class DeletedTopicsTest {
   /** Each partition has one object of these classes. */
   private static final Set<String> PER_PARTITION =
       Set.of(
-          "SegmentLog", "PartitionReplica", "PartitionLog", "ReplicaCore", "LogFailureTracker$LogStatus");
+          "SegmentLog",
+          "PartitionReplica",
+          "PartitionLog",
+          "ReplicaCore",
+          "LogFailureTracker$LogStatus");
 
   /** The metadata log and its list of deleted topics grow up to their limits. */
   private static final int BYTES_PER_TOPIC = 2_500;

@@ -490,10 +490,10 @@ final class PartitionFeed {
   }
 
   /**
-   * Commits the new position after an offset reset, if the group's old offset lay beyond that
-   * position or came from another cluster. An offset beyond the log's end would make each restart
-   * skip the new records. The higher leader epoch of an offset from another cluster would make all
-   * later commits look outdated.
+   * Commits the new position after an offset reset, if no record has been emitted yet and the
+   * group's old offset lay beyond that position or came from another cluster. An offset beyond the
+   * log's end would make each restart skip the new records. The higher leader epoch of an offset
+   * from another cluster would make all later commits look outdated.
    */
   private synchronized CompletionStage<ReadPosition> rewindGroupIfNeeded(
       ReadPosition from, ReadPosition to, boolean hasForeignEpoch) {

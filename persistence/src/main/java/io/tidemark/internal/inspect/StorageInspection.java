@@ -1,6 +1,5 @@
 package io.tidemark.internal.inspect;
 
-import java.nio.file.NoSuchFileException;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.inspect.LogInspectionReport.Damaged;
 import io.tidemark.internal.inspect.LogInspectionReport.Epoch;
@@ -18,6 +17,7 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.io.IOException;
+import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

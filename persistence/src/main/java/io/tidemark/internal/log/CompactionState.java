@@ -147,14 +147,14 @@ public record CompactionState(
       return this;
     }
     return new CompactionState(
-            layout,
-            range,
-            passStartSequenceNr,
-            passEndSequenceNr,
-            runningPass,
-            lastEventSequenceNr,
-            deadBytes,
-            other);
+        layout,
+        range,
+        passStartSequenceNr,
+        passEndSequenceNr,
+        runningPass,
+        lastEventSequenceNr,
+        deadBytes,
+        other);
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.tidemark.internal.log;
 
-import org.jspecify.annotations.Nullable;
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.index.LogLayout;
@@ -17,6 +16,7 @@ import java.nio.BufferUnderflowException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Converts the {@link LogState} of a replica's log (its offsets, epochs, producers and index) to

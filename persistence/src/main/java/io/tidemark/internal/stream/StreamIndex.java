@@ -82,7 +82,7 @@ public final class StreamIndex {
       return StreamHead.NONE;
     }
     return new StreamHead(
-            table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1);
+        table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1);
   }
 
   /**

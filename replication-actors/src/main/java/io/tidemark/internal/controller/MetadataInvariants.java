@@ -110,9 +110,9 @@ final class MetadataInvariants {
   }
 
   /**
-   * Returns whether a partition without a leader gets one on evidence that is not in the metadata.
-   * Either the controller has compared the replicas' logs and elects a single replica, or the
-   * replicas have restored a backup.
+   * Returns whether a change to a partition without a leader has the shape of an election on
+   * evidence that is not in the metadata. Either the controller has compared the replicas' logs and
+   * elects a single replica, or the replicas have restored a backup.
    */
   private static boolean isElectionByLogs(PartitionState before, PartitionState after) {
     boolean hadNoCompleteReplica = before.isr().isEmpty() && before.elr().isEmpty();

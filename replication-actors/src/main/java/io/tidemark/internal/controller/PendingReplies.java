@@ -19,9 +19,7 @@ final class PendingReplies {
     this.capacity = capacity;
   }
 
-  /**
-   * A reply that may be sent when the metadata log's high watermark reaches {@code endOffset}.
-   */
+  /** A reply that may be sent when the metadata log's high watermark reaches {@code endOffset}. */
   private record PendingReply(long endOffset, Reply reply) {}
 
   boolean isFull() {

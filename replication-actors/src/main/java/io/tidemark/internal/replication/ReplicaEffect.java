@@ -181,7 +181,8 @@ public sealed interface ReplicaEffect {
     public ListOffsetsResponse revalidate(ListOffsetsResponse response, LogState currentLog) {
       boolean tiered =
           currentLog.hasRemotePart() && currentLog.localStartOffset() > log.localStartOffset();
-      boolean compacted = currentLog.compaction().passEndSequenceNr() != log.compaction().passEndSequenceNr();
+      boolean compacted =
+          currentLog.compaction().passEndSequenceNr() != log.compaction().passEndSequenceNr();
       if (compacted || tiered) {
         return ListOffsetsResponse.failed(ErrorCode.OFFSET_NOT_AVAILABLE, notFound.currentLeader());
       }

@@ -201,7 +201,8 @@ public final class EntityBenchmark {
     figures.put("rareReadBytesCleaned", readRareTag(queries));
     figures.put(
         "journalBytes",
-        compactionResult.replicas().stream().mapToLong(it -> it.remainingBytes()).sum() / processes.size());
+        compactionResult.replicas().stream().mapToLong(it -> it.remainingBytes()).sum()
+            / processes.size());
   }
 
   private void withQueries(int count, IntFunction<Source<?, ?>> query, String round, int events)

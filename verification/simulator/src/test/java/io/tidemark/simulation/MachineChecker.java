@@ -68,7 +68,10 @@ public final class MachineChecker implements Workload {
   RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
   private int fetchBytes = 1 << 20;
 
-  /** The virtual time that each command or query takes. {@code totalHandlerNanos} is the total so far. */
+  /**
+   * The virtual time that each command or query takes. {@code totalHandlerNanos} is the total so
+   * far.
+   */
   public long handlerNanos;
 
   long totalHandlerNanos;

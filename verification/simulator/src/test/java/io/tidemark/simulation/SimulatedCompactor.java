@@ -53,7 +53,10 @@ final class SimulatedCompactor {
       next = compactor;
     } else {
       replica.node.after(
-          slow ? sim.random.below(10 * MS) : 0, Kind.DISK, "the cleaner reads", () -> run(compactor));
+          slow ? sim.random.below(10 * MS) : 0,
+          Kind.DISK,
+          "the cleaner reads",
+          () -> run(compactor));
     }
   }
 

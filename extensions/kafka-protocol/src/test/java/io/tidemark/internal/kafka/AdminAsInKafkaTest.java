@@ -1,7 +1,5 @@
 package io.tidemark.internal.kafka;
 
-import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import static io.tidemark.internal.kafka.ThreeBrokers.map;
 import static io.tidemark.internal.kafka.ThreeBrokers.sendRequest;
 import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
@@ -36,6 +34,8 @@ import org.apache.kafka.common.errors.TopicExistsException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;

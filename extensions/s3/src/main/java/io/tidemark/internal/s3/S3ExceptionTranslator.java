@@ -1,9 +1,9 @@
 package io.tidemark.internal.s3;
 
-import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import java.net.UnknownHostException;
 import java.util.Objects;
+import software.amazon.awssdk.awscore.exception.AwsErrorDetails;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
 import software.amazon.awssdk.core.exception.ApiCallTimeoutException;
 

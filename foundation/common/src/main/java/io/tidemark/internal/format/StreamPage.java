@@ -19,8 +19,7 @@ import java.util.List;
  */
 public record StreamPage(long offset, long next, long minOffset, ByteBuffer batch) {
   public static final StreamPage EMPTY =
-      new StreamPage(
-          /* offset= */ -1, /* next= */ -1, /* minOffset= */ 0, ByteBuffer.allocate(0));
+      new StreamPage(/* offset= */ -1, /* next= */ -1, /* minOffset= */ 0, ByteBuffer.allocate(0));
 
   /** Decodes the page's records, newest first, and restores the key and the log offset of each. */
   public List<Record> records() {

@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * Reads the history of one key (its stream) from a partition, newest record first, by following the
  * offsets in each {@link StreamLinkHeader}. It returns one bounded {@link StreamPage} at a time.
  *
- * <p>The walk ends at the key's first record, at {@code minNumber}, or where a record that it
- * has read declares the older ones superseded ({@link KeepFromHeader}). Its result thus does not
- * depend on whether compaction has removed those older records yet.
+ * <p>The walk ends at the key's first record, at {@code minNumber}, or where a record that it has
+ * read declares the older ones superseded ({@link KeepFromHeader}). Its result thus does not depend
+ * on whether compaction has removed those older records yet.
  *
  * @param offset the offset of the next record to read, or −1 when the walk has ended
  * @param minOffset the key's records below this offset are superseded by those read so far; 0 at
@@ -50,8 +50,7 @@ public record StreamWalk(
 
   /** Returns the walk that continues after the given page. */
   public StreamWalk after(StreamPage page) {
-    return new StreamWalk(
-        page.next(), page.minOffset(), minNumber, maxBytes, maxValueBytes);
+    return new StreamWalk(page.next(), page.minOffset(), minNumber, maxBytes, maxValueBytes);
   }
 
   /**

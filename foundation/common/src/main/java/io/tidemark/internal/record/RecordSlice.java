@@ -76,7 +76,8 @@ public record RecordSlice(
     int start = Math.min(length, continued.remainingBytes());
     RecordBatch batch = null;
     if (start != 0) {
-      batch = assembleBatch(bytes.slice(0, start), continued.baseOffset(), continued.baseTimestamp());
+      batch =
+          assembleBatch(bytes.slice(0, start), continued.baseOffset(), continued.baseTimestamp());
     }
     while (start < length && bytes.getLong(start + BatchLayout.BASE_OFFSET) <= offset) {
       int end = endOfBatch(bytes, start);

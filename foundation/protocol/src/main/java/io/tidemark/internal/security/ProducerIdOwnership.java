@@ -38,7 +38,8 @@ public final class ProducerIdOwnership {
    */
   static ControllerResponse bindToCaller(Caller caller, ControllerResponse response) {
     if (response instanceof ProducerIdGiven given) {
-      return new ProducerIdGiven(given.error(), ProducerIds.of(caller.principalHash(), given.producerId()));
+      return new ProducerIdGiven(
+          given.error(), ProducerIds.of(caller.principalHash(), given.producerId()));
     }
     return response;
   }

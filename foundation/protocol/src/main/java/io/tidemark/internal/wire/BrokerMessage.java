@@ -168,8 +168,8 @@ public sealed interface BrokerMessage {
    *
    * @param brokerId the sender
    * @param from as in the request
-   * @param batches the first batches of the range, as {@code MissingRange.parseResponse} reads them;
-   *     empty when the sender has no intact copy
+   * @param batches the first batches of the range, as {@code MissingRange.parseResponse} reads
+   *     them; empty when the sender has no intact copy
    * @param cleaned whether the sender's compaction may have removed the first batch
    */
   @ControlMessage.Name("range-fetched")

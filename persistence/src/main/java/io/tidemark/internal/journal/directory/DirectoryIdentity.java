@@ -296,7 +296,7 @@ public record DirectoryIdentity(
       return FeatureLevel.NONE;
     }
     return new FeatureLevel(
-            parseInt(file, properties, LEVEL), properties.getProperty(LEVEL_SINCE, ""));
+        parseInt(file, properties, LEVEL), properties.getProperty(LEVEL_SINCE, ""));
   }
 
   private void write(Path directory) throws IOException {

@@ -79,10 +79,7 @@ public record LogCheckpoint(
       return new LogCheckpoint(deletedSequenceNr, durableSequenceNr, SegmentHeader.SIZE, 0);
     }
     return new LogCheckpoint(
-            deletedSequenceNr,
-            durableSequenceNr,
-            lastSegment.endPosition(),
-            lastSegment.header.salt());
+        deletedSequenceNr, durableSequenceNr, lastSegment.endPosition(), lastSegment.header.salt());
   }
 
   /** Returns whether this checkpoint's position is in the segment, so recovery can start there. */

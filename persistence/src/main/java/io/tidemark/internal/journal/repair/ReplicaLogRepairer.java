@@ -163,7 +163,12 @@ public final class ReplicaLogRepairer {
     for (Path quarantinedCopy : quarantine.listCopies(folder.getFileName().toString())) {
       if (batches.length == 0) {
         if (range.isCompacted()) {
-          batches = salvager.readCompacted(quarantinedCopy, QuarantineDirectory.readNewestSnapshot(quarantinedCopy), range, maxBytes);
+          batches =
+              salvager.readCompacted(
+                  quarantinedCopy,
+                  QuarantineDirectory.readNewestSnapshot(quarantinedCopy),
+                  range,
+                  maxBytes);
         } else {
           batches = salvager.read(quarantinedCopy, range, maxBytes);
         }

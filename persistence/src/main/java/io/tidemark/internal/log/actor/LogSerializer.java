@@ -1,6 +1,5 @@
 package io.tidemark.internal.log.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.ExtendedActorSystem;
 import akka.serialization.ByteBufferSerializer;
 import akka.serialization.SerializerWithStringManifest;
@@ -13,6 +12,7 @@ import io.tidemark.internal.log.PayloadChecksum;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Akka serializer for the events and snapshots of replicas' event-sourced logs. It delegates to

@@ -197,7 +197,7 @@ public final class BatchReader {
       return found;
     }
     return scanForTimestamp(
-            log, timestamp, Math.max(appendedFrom, compaction.endOffset()), limitOffset);
+        log, timestamp, Math.max(appendedFrom, compaction.endOffset()), limitOffset);
   }
 
   /**

@@ -94,7 +94,7 @@ public final class LostEvents {
       return null;
     }
     return new LostEvents(
-            index, log.epochs(), firstSequenceNr, lastSequenceNr, fromOffset, untilOffset);
+        index, log.epochs(), firstSequenceNr, lastSequenceNr, fromOffset, untilOffset);
   }
 
   /**

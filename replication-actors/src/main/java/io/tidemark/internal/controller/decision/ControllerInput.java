@@ -38,9 +38,7 @@ public sealed interface ControllerInput {
    */
   record LocalDecision(long token, MetadataDecision decision) implements ControllerInput {}
 
-  /**
-   * The quorum has committed all records of the metadata log below {@code highWatermark}.
-   */
+  /** The quorum has committed all records of the metadata log below {@code highWatermark}. */
   record Committed(long highWatermark) implements ControllerInput {}
 
   /** The quorum appended its own record at this offset, after all records of the controller. */

@@ -331,7 +331,9 @@ public final class PartitionLeaderElection {
     if (outcome.isr().size() >= config.minIsr(nextAssignment.replicationFactor())) {
       elr = List.of();
     } else {
-      elr = filterInOrder(replicas, id -> completeReplicas.contains(id) && !outcome.isr().contains(id));
+      elr =
+          filterInOrder(
+              replicas, id -> completeReplicas.contains(id) && !outcome.isr().contains(id));
     }
     boolean sameEpoch =
         outcome.leader() == before.leader() && replicas.containsAll(before.replicas());

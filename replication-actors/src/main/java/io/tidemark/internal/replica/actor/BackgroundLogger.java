@@ -1,6 +1,5 @@
 package io.tidemark.internal.replica.actor;
 
-import org.jspecify.annotations.Nullable;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.text.LogThrottle;
@@ -10,6 +9,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.MDC;
 

@@ -118,7 +118,8 @@ public final class FetchResponder {
           if (failure != null) {
             response = ReadStreamResponse.failed(handleReadFailure(walk.walk().offset(), failure));
           }
-          return new ReadCompleted(new ReplicaEffect.Respond(walk.token(), response), /* throttled= */ false, failure);
+          return new ReadCompleted(
+              new ReplicaEffect.Respond(walk.token(), response), /* throttled= */ false, failure);
         });
   }
 

@@ -96,9 +96,11 @@ public final class LogTailCache {
   }
 
   /**
-   * Adds batches that were appended to the log.
+   * Caches batches that were appended to the log, and evicts those that have become too old or no
+   * longer fit.
    *
-   * @param now nanoseconds from any origin
+   * @param now the monotonic time in nanoseconds, by which the age of the cached batches is
+   *     measured
    */
   public void append(List<RecordBatch> appended, long now) {
     lastAppendNanos = now;

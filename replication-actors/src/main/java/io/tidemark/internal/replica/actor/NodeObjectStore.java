@@ -165,7 +165,9 @@ public final class NodeObjectStore implements AutoCloseable {
         .exceptionallyCompose(
             failure -> {
               if (failure instanceof TimeoutException) {
-                return CompletableFuture.failedFuture(unresponsiveStoreException("has not answered for " + timeout.toMinutes() + " minutes"));
+                return CompletableFuture.failedFuture(
+                    unresponsiveStoreException(
+                        "has not answered for " + timeout.toMinutes() + " minutes"));
               }
               return CompletableFuture.failedFuture(failure);
             });

@@ -369,7 +369,14 @@ final class CompactionSchedule {
         passesWithoutSweep);
   }
 
-  /** Estimates the stored size of some records of a pass, which may be compressed. */
+  /**
+   * Estimates how much disk space a subset of the scanned records takes, assuming that all records
+   * are compressed equally well.
+   *
+   * @param storedBytes the size of the log on disk
+   * @param recordBytes the uncompressed size of the subset, such as the obsolete records
+   * @param marked the result of the scan, which has the uncompressed size of all records
+   */
   static long estimateStoredBytes(long storedBytes, long recordBytes, Marked marked) {
     return (long) ((double) storedBytes * recordBytes / Math.max(1, marked.bytes().total()));
   }

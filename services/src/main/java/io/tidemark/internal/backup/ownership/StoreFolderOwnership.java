@@ -278,7 +278,9 @@ public final class StoreFolderOwnership {
               .formatted(recentRival));
     }
     long nowMs = clusterTimeMs();
-    boolean needsNewToken = listing.isClaimed() || nowMs - committedOwnership().currentToken().number() > TOKEN_INTERVAL_MS;
+    boolean needsNewToken =
+        listing.isClaimed()
+            || nowMs - committedOwnership().currentToken().number() > TOKEN_INTERVAL_MS;
     long number = needsNewToken ? nowMs : 0;
     admittedBrokers = port.image().brokers();
     List<Long> processes =

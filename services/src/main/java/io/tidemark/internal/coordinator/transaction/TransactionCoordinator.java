@@ -129,7 +129,8 @@ public final class TransactionCoordinator
     } else if (request instanceof DescribeTransaction) {
       TransactionMetadata metadata = store.all().get(request.transactionalId());
       if (metadata == null) {
-        respond.accept(errorResponse(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, "the transactional id is unknown"));
+        respond.accept(
+            errorResponse(ErrorCode.TRANSACTIONAL_ID_NOT_FOUND, "the transactional id is unknown"));
       } else {
         respond.accept(describe(List.of(metadata)));
       }

@@ -137,7 +137,8 @@ public final class AccountLoad {
     private Receive depositing() {
       return receiveBuilder()
           .match(Integer.class, tick -> load.send(System.nanoTime()))
-          .match(String.class, response -> load.handleResponse(response.split(" "), System.nanoTime()))
+          .match(
+              String.class, response -> load.handleResponse(response.split(" "), System.nanoTime()))
           .build();
     }
   }

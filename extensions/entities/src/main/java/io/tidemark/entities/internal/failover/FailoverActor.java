@@ -184,8 +184,7 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void onMetadataChanged(MetadataChanged changed) {
     MetadataImage metadata = changed.metadata();
-    execute(
-        core.applyMetadata(metadata.nextOffset(), metadata.brokers().values(), nowNanos()));
+    execute(core.applyMetadata(metadata.nextOffset(), metadata.brokers().values(), nowNanos()));
     durations.applyMetadata(metadata.brokers().values(), controllerId(), nowNanos());
     // React to a newly fenced member immediately instead of at the next tick.
     onTick();

@@ -68,7 +68,8 @@ final class ModelPartition implements ScanPort {
               case "appliedOffset" -> (long) log.size();
               case "isCaughtUp" -> true;
               case "maxBytes" -> 1 << 20;
-              case "openMemoryAccount" -> MemoryBudget.unlimited().open((MemoryCategory) args[0], "test");
+              case "openMemoryAccount" ->
+                  MemoryBudget.unlimited().open((MemoryCategory) args[0], "test");
               case "runQueryStep" -> {
                 ((Consumer<Object>) args[1]).accept(args[0]);
                 yield null;

@@ -110,7 +110,8 @@ public final class AkkaSerializerBindings {
       return Optional.empty();
     }
     try {
-      return Optional.of(requireSerialization().serializerFor(type)).filter(it -> !isJavaSerializer(it));
+      return Optional.of(requireSerialization().serializerFor(type))
+          .filter(it -> !isJavaSerializer(it));
     } catch (NotSerializableException e) {
       return Optional.empty();
     }

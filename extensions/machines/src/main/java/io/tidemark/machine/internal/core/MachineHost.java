@@ -427,7 +427,8 @@ public final class MachineHost<S> implements ReplicatedState {
 
   private MessagesStatus messagesStatus() {
     if (executor == null) {
-      return new MessagesStatus(parts.outgoingMessages.size(), parts.parkedMessages.size(), 0, Map.of());
+      return new MessagesStatus(
+          parts.outgoingMessages.size(), parts.parkedMessages.size(), 0, Map.of());
     }
     return executor.sender.status(parts.parkedMessages.size());
   }

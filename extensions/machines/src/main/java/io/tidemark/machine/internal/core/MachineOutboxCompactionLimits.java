@@ -121,8 +121,8 @@ final class MachineOutboxCompactionLimits {
       return appliedOffset;
     }
     return committed.values().stream()
-            .mapToLong(OutboxLimit::offset)
-            .reduce(appliedOffset, Math::min);
+        .mapToLong(OutboxLimit::offset)
+        .reduce(appliedOffset, Math::min);
   }
 
   void becomeLeader(ReplicatedStateLog log) {

@@ -199,7 +199,8 @@ public final class StateFingerprint {
     if (size > budget) {
       return skipValue(size);
     }
-    return hashElements(elements.iterator(), size, elements instanceof List || elements instanceof Deque);
+    return hashElements(
+        elements.iterator(), size, elements instanceof List || elements instanceof Deque);
   }
 
   private int hashMap(Map<?, ?> map) {

@@ -128,7 +128,8 @@ public record PluginTable(
    */
   void setClosed(boolean isClosed) {
     if (isClosed != isClosed()) {
-      String close = "alter table {table} add constraint " + CLOSED_CONSTRAINT + " check (false) not valid";
+      String close =
+          "alter table {table} add constraint " + CLOSED_CONSTRAINT + " check (false) not valid";
       String reopen = "alter table {table} drop constraint " + CLOSED_CONSTRAINT;
       database.update(
           SqlDatabase.Update.of("set local lock_timeout = '60s'"),

@@ -85,7 +85,9 @@ final class ScalaContainerTypes {
     // Exclude maps with a default value and sets with a custom order, which cannot be rebuilt from
     // their elements alone.
     if (value instanceof Set<?> set && ContainerType.comparatorOf(set) == null) {
-      boolean defaultSetKeepsOrder = set.size() <= MAX_ORDERED_SIZE || Set.from(set.iterator()).iterator().sameElements(set.iterator());
+      boolean defaultSetKeepsOrder =
+          set.size() <= MAX_ORDERED_SIZE
+              || Set.from(set.iterator()).iterator().sameElements(set.iterator());
       return defaultSetKeepsOrder ? Set.class : set.getClass();
     }
     boolean isPlain = value.getClass().getName().startsWith("scala.collection.immutable.Map$");

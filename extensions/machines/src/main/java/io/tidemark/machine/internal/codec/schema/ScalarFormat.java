@@ -171,7 +171,8 @@ public record ScalarFormat(
         text -> {
           Object value = parse.apply(text);
           String printed = print.apply(value);
-          boolean isExact = printed.equals(text) || new BigDecimal(printed).compareTo(new BigDecimal(text)) == 0;
+          boolean isExact =
+              printed.equals(text) || new BigDecimal(printed).compareTo(new BigDecimal(text)) == 0;
           return isExact ? value : null;
         });
   }

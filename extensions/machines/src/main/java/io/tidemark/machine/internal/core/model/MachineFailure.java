@@ -71,7 +71,7 @@ public final class MachineFailure extends RuntimeException {
       return this;
     }
     return new MachineFailure(
-            error, getMessage(), new RequiredCapability.ReadRequest(request.copy()), thrown);
+        error, getMessage(), new RequiredCapability.ReadRequest(request.copy()), thrown);
   }
 
   /** Returns whether this release of the application can deserialize a command or query. */

@@ -120,7 +120,8 @@ class MachineInstanceTest {
                   case "peers" -> List.of();
                   case "isCaughtUp" -> true;
                   case "maxBytes" -> 1 << 20;
-                  case "openMemoryAccount" -> MemoryBudget.unlimited().open((MemoryCategory) it[0], "test");
+                  case "openMemoryAccount" ->
+                      MemoryBudget.unlimited().open((MemoryCategory) it[0], "test");
                   case "partition" -> null;
                   case "warn" -> warnings.add((String) it[0]);
                   case "runQueryStep" -> {

@@ -275,8 +275,8 @@ final class PartitionRequestSender {
   }
 
   /**
-   * Fails an operation that has timed out, with the last known problem as the reason. Returns
-   * whether the operation has a result.
+   * Fails the operation if its deadline has passed, with the last known problem as the reason.
+   * Returns whether the operation is now completed, either by this call or earlier.
    */
   boolean expire(PendingOperation operation, long now) {
     String problem = lastProblem;
