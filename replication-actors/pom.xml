@@ -89,5 +89,65 @@
         </dependency>
       </dependencies>
     </profile>
+    <profile>
+      <!-- mvn -Pmutation -pl replication-actors -am package: lets PIT plant bugs in the cores, and writes
+           target/pit-reports. CONTRIBUTING.md explains how to read the report. -->
+      <id>mutation</id>
+      <properties>
+        <mutation.classes>~io\.tidemark\.internal\.(replica(tion)?(\.leader|\.follower)?\.[A-Z]|quorum\.|controller\..*(Election|LogComparison|IsrAlteration)).*</mutation.classes>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>1.30.2</version>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>1.2.3</version>
+              </dependency>
+            </dependencies>
+            <executions>
+              <execution>
+                <phase>test</phase>
+                <goals>
+                  <goal>mutationCoverage</goal>
+                </goals>
+              </execution>
+            </executions>
+            <configuration>
+              <targetClasses>${mutation.classes}</targetClasses>
+              <!-- An invariant check never fails in correct code, so removing it changes nothing. The simulator's
+                   protocol-bugs.txt tests these checks instead. -->
+              <excludedClasses>*Invariants,*Invariants$*</excludedClasses>
+              <targetTests>
+                <test>io.tidemark.internal.replica*</test>
+                <test>io.tidemark.internal.quorum.*</test>
+                <test>io.tidemark.internal.controller.*</test>
+              </targetTests>
+              <!-- These tests start actor systems, simulate days or draw random seeds. They are too slow or too
+                   variable to repeat for each mutant. -->
+              <excludedTestClasses>
+                <test>*.actor.*</test>
+                <test>*.ActorTrapsTest</test>
+                <test>*.LocalBrokerTest</test>
+                <test>*.ErasureDeadlineTest</test>
+                <test>*.ControllerInvariantsTest</test>
+                <test>*SimulationTest</test>
+              </excludedTestClasses>
+              <excludedGroups>long</excludedGroups>
+              <parseSurefireConfig>false</parseSurefireConfig>
+              <!-- A mutant with an endless loop must not take all of the host's memory. -->
+              <jvmArgs>-Xmx512m</jvmArgs>
+              <threads>2</threads>
+              <outputFormats>HTML,XML</outputFormats>
+              <mutationThreshold>90</mutationThreshold>
+            </configuration>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
   </profiles>
 </project>
