@@ -35,7 +35,7 @@ import java.util.stream.Stream;
 
 /**
  * Asks a journal everything that a reference can answer. Each comment that begins with "Differs" is
- * a row of the table in docs/how-to/journal-migration.md.
+ * a row of the table in docs/reference/entities.md.
  */
 final class JournalQueryResults {
   /** Differs: Apache's R2DBC plugin removes the row of a deleted state, as the JDBC plugin does. */

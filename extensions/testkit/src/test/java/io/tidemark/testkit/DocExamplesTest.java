@@ -28,11 +28,13 @@ class DocExamplesTest {
   @ParameterizedTest
   @CsvSource({
     "how-to/compaction.md, CompactionExamplesTest, 6",
-    "how-to/operating.md, OperatingExamplesTest, 7",
+    "how-to/topics.md, OperatingExamplesTest, 4",
+    "reference/node.md, OperatingExamplesTest, 3",
     "how-to/producing.md, ProducingExamplesTest, 8",
     "how-to/repairing-workflows.md, RepairableOrders, 2",
     "how-to/transactions.md, TransactionsExamplesTest, 2",
-    "how-to/state-machines.md, StateMachinesExamplesTest, 8",
+    "how-to/state-machines.md, StateMachinesExamplesTest, 6",
+    "how-to/recipes.md, StateMachinesExamplesTest, 4",
     "how-to/schema-evolution.md, ChangeExamplesTest, 2",
     "how-to/serialization.md, SerializationExamplesTest, 2",
     "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest"
@@ -60,6 +62,7 @@ class DocExamplesTest {
   @ParameterizedTest
   @CsvSource({
     "scala.md, examples/scala/src",
+    "saga-recipes.md, extensions/testkit/src/test/java/io/tidemark/sagas",
     "messages-and-calls.md, examples/checkout/src extensions/testkit/src/test/java/io/tidemark/sagas"
   })
   void every_code_example_of_a_guide_appears_in_its_example_project(String name, String project)
