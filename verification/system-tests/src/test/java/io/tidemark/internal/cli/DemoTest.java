@@ -69,7 +69,7 @@ class DemoTest {
 
   @Test
   @Tag("share-demo-and-benchmarks")
-  void diverged_replicas_truncate_to_the_new_leaders_log_as_the_readme_shows() throws Exception {
+  void diverged_replicas_truncate_to_the_new_leaders_log_as_documented() throws Exception {
     CommandLineProcess demo = new CommandLineProcess(dir, List.of("demo", "--diverge", "--json"));
 
     assertEquals(0, demo.awaitExit(), () -> demo.output() + demo.error());
@@ -86,7 +86,9 @@ class DemoTest {
         .map(JsonNode::toString)
         .containsOnly("{\"0\":0,\"1000\":1,\"1009\":2}");
     String text = demo.output().substring(0, demo.output().indexOf('{'));
-    assertThat(ProjectTree.read("README.md")).contains("```text\n" + text + "```");
+    assertThat(ProjectTree.read("docs/learn/demo.md")).contains("```text\n" + text + "```");
+    String lastSteps = text.substring(text.indexOf("4. Node"), text.indexOf("\nReplicas"));
+    assertThat(ProjectTree.read("README.md")).contains("```text\n" + lastSteps + "```");
     demo.assertNothingLeft();
   }
 
