@@ -1,6 +1,5 @@
 package io.tidemark.cluster;
 
-import static java.util.stream.Collectors.toMap;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,10 +12,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
+import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -25,15 +22,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 class DocSnippetsTest {
   private static final Path DOCS = ProjectTree.path("docs");
   private static final Pattern BLOCK = Pattern.compile("```(\\w+)\\R(.*?)```", Pattern.DOTALL);
-  private static final Path TUTORIAL = ProjectTree.path("examples/tutorial");
 
-  /** A block below the name of its file. */
-  private static final Pattern FILE =
-      Pattern.compile("^`(\\S+)`:\\R+```\\w+\\R(.*?)```", Pattern.DOTALL | Pattern.MULTILINE);
+  /** A code block below a link to the file from which it is taken. */
+  private static final Pattern EXCERPT =
+      Pattern.compile(
+          "^\\[\\S+]\\((\\S+)\\):\\R+```\\w+\\R(.*?)```", Pattern.DOTALL | Pattern.MULTILINE);
 
   @ParameterizedTest
   @CsvSource({
-    "how-to/consuming.md, ConsumingSnippets.java ProjectionsExampleTest.java",
+    "how-to/consuming.md, ConsumingSnippets.java",
+    "how-to/topic-to-database.md, ProjectionsExampleTest.java",
     "how-to/projections.md, PopularityProjection.java",
     "how-to/embedding.md, EmbeddingSnippets.java"
   })
@@ -84,22 +82,18 @@ class DocSnippetsTest {
   }
 
   @Test
-  void the_tutorial_shows_each_file_of_its_project_in_full() throws IOException {
-    Map<String, String> files = new TreeMap<>();
-    try (Stream<Path> sources = Files.walk(TUTORIAL.resolve("src"))) {
-      for (Path file : sources.filter(Files::isRegularFile).toList()) {
-        files.put(TUTORIAL.relativize(file).toString(), Files.readString(file));
-      }
+  void each_excerpt_in_the_tutorial_appears_in_the_file_that_it_links_to() throws IOException {
+    String page = "learn/getting-started.md";
+    Path tutorial = DOCS.resolve(page);
+
+    List<MatchResult> excerpts = EXCERPT.matcher(Files.readString(tutorial)).results().toList();
+
+    assertThat(excerpts).hasSize(blocks("java", page).size() + blocks("hocon", page).size());
+    for (MatchResult excerpt : excerpts) {
+      String source = Files.readString(tutorial.resolveSibling(excerpt.group(1)));
+      String[] parts = withoutIndentation(excerpt.group(2)).split(Pattern.quote("// ...\n"));
+      assertThat(withoutIndentation(source)).as(excerpt.group(1)).containsSubsequence(parts);
     }
-    files.put("pom.xml", Files.readString(TUTORIAL.resolve("pom.xml")));
-
-    Map<String, String> shown =
-        FILE.matcher(Files.readString(DOCS.resolve("learn/getting-started.md")))
-            .results()
-            .collect(toMap(block -> block.group(1), block -> block.group(2)));
-
-    assertEquals(files.keySet(), shown.keySet());
-    files.forEach((name, text) -> assertEquals(text, shown.get(name), name));
   }
 
   private static List<String> blocks(String language, String page) throws IOException {
