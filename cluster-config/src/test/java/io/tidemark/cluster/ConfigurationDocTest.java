@@ -1,5 +1,6 @@
 package io.tidemark.cluster;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -35,21 +36,13 @@ class ConfigurationDocTest {
 
   private static final String ENTITIES = "### entity-failover.conf";
 
-  /** What is defined as another block with changes: the block, and what it extends. */
-  private static final Map<String, String> EXTENDED =
-      Map.of(
-          "tidemark.journal.quorum.", "tidemark.journal-plugin.",
-          "tidemark.journal.each-commit.", "tidemark.journal-plugin.",
-          "tidemark.journal.os.", "tidemark.journal-plugin.",
-          "tidemark.log-journal.each-commit.", "tidemark.journal-plugin.",
-          "tidemark.log-journal.os.", "tidemark.journal-plugin.",
-          "tidemark.log-snapshot-store.", "tidemark.snapshot-store.");
+  
 
   private static final Pattern ROW =
-      Pattern.compile("\\| `([^`]+)` \\| (?:`([^`]*)`|must be set) \\|.*");
-  private static final Pattern REQUIRED = Pattern.compile("\\s*# ([a-z-]+) = .*");
+      Pattern.compile("\\| `([^`]+)` \\| `([^`]*)` \\|.*");
+  
 
-  /** By path: the default, {@code null} where the setting has none. */
+  /** Returns the values in the hand-written tables between two headings, by their paths. */
   private static Map<String, String> documented(String fromHeading, String toHeading)
       throws IOException {
     String page = Files.readString(PAGE);
@@ -63,27 +56,19 @@ class ConfigurationDocTest {
     for (String line : page.substring(from, to).split("\n")) {
       Matcher row = ROW.matcher(line);
       if (row.matches()) {
-        String value = row.group(2) == null ? "" : row.group(2).replace("\"\"", "");
+        String value = row.group(2).replace("\"\"", "");
         assertNull(found.put(row.group(1), value), () -> row.group(1) + " is described twice");
       }
     }
     return found;
   }
 
-  private static Map<String, String> defined(Path file) throws IOException {
+  private static Map<String, String> defined(Path file) {
     Config config = ConfigFactory.parseFile(file.toFile()).resolve();
     Map<String, String> found = new TreeMap<>();
     config
         .entrySet()
         .forEach(entry -> found.put(entry.getKey(), entry.getValue().unwrapped().toString()));
-    found.keySet().removeIf(path -> isInherited(path, config));
-    for (String line : Files.readAllLines(file)) {
-      Matcher required = REQUIRED.matcher(line);
-      if (required.matches()) {
-        String group = required.group(1).equals("id") ? "broker." : "controller.";
-        found.put("tidemark." + group + required.group(1), "");
-      }
-    }
     return found;
   }
 
@@ -91,22 +76,17 @@ class ConfigurationDocTest {
     return ProjectTree.module(module).folder().resolve("src/main/resources").resolve(name);
   }
 
-  private static boolean isInherited(String path, Config config) {
-    return EXTENDED.entrySet().stream()
-        .filter(extended -> path.startsWith(extended.getKey()))
-        .map(extended -> extended.getValue() + path.substring(extended.getKey().length()))
-        .anyMatch(
-            base -> config.hasPath(base) && config.getValue(base).equals(config.getValue(path)));
-  }
-
   @Test
-  void every_setting_of_the_modules_is_described_with_its_default() throws IOException {
-    Map<String, String> defined = new TreeMap<>();
-    for (Path reference : ProjectTree.publishedFiles("reference.conf")) {
-      defined.putAll(defined(reference));
+  void the_tables_of_settings_match_the_reference_conf_files() throws IOException {
+    String generated = SettingsTables.regenerate(Files.readString(PAGE));
+    if (Boolean.getBoolean("tidemark.docs.rewrite")) {
+      Files.writeString(PAGE, generated);
     }
 
-    assertSame(defined, documented("# Settings", NODE));
+    assertThat(PAGE)
+        .as("Edit reference.conf, not the tables, and rerun with -Dtidemark.docs.rewrite=true")
+        .usingCharset(UTF_8)
+        .hasContent(generated);
   }
 
   @Test
