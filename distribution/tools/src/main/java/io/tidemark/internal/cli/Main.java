@@ -33,11 +33,6 @@ import picocli.CommandLine.Command;
         "Tidemark embeds a replicated log, replicated state machines and a journal for"
             + " event-sourced entities in an Akka application. These commands run, inspect, back up"
             + " and repair a cluster. To see a failover, start with 'bin/tidemark demo'.",
-    footer =
-        "%nbin/tidemark bench --help: benchmarks (only with the sources)."
-            + "%nbin/tidemark chaos --help: faults in real nodes (only with the sources)."
-            + "%nbin/tidemark simulate --help: clusters in virtual time (only with the sources)."
-            + "%nbin/tidemark kafka-topics --help: one of Apache Kafka's own tools.",
     subcommands = {
       NodeCommand.class,
       StatusCommand.class,
@@ -89,13 +84,18 @@ public final class Main implements Runnable {
 
   /** Runs a command, and returns its exit code without exiting the JVM. */
   public static int execute(String... args) {
+    return commandLine().execute(args);
+  }
+
+  static CommandLine commandLine() {
     CommandLine commandLine = new CommandLine(new Main());
     ServiceLoader.load(Subcommand.class).forEach(commandLine::addSubcommand);
     // IDs and names may begin with @, which picocli would treat as a reference to an argument file.
     commandLine.setExpandAtFiles(false);
     commandLine.setParameterExceptionHandler(Main::handleUsageError);
     commandLine.setExecutionExceptionHandler(Main::handleFailure);
-    return commandLine.execute(args);
+    CommandOverview.install(commandLine);
+    return commandLine;
   }
 
   /** Prints an error about invalid arguments in one line, and returns the exit code. */
