@@ -1,5 +1,10 @@
 package io.tidemark.internal.replica;
 
+import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.common.Compression;
+import java.nio.ByteBuffer;
 import static io.tidemark.internal.replica.ScenarioBatches.appended;
 import static io.tidemark.internal.replica.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replica.ScenarioBatches.records;
@@ -72,6 +77,16 @@ public final class ScenarioReplica {
     LogState log = disk.state();
     int count = (int) (end - log.endOffset());
     return with(appended(log.highWatermark(), numberedBatch(batchEpoch, log.endOffset(), count)));
+  }
+
+  /** Appends one record of a transaction that stays open, before the replica starts. */
+  public ScenarioReplica withOpenTransaction() {
+    LogState log = disk.state();
+    var builder = new RecordBatchBuilder(Compression.NONE, /* initialBytes= */ 64);
+    builder.setProducer(/* producerId= */ 7, /* producerEpoch= */ (short) 0, /* baseSequence= */ 0);
+    builder.append(ScenarioBatches.TIMESTAMP, /* key= */ null, ByteBuffer.allocate(1), List.of());
+    ParsedBatches stored = ParsedBatches.assignOffsets(RecordBatches.parse(builder.buildTransactional()), log.endOffset(), batchEpoch);
+    return with(appended(log.highWatermark(), RecordBatches.join(stored.list())));
   }
 
   public ScenarioReplica with(LogEvent event) {
