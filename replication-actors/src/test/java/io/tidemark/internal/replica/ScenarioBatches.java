@@ -1,5 +1,6 @@
 package io.tidemark.internal.replica;
 
+import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.record.Record;
@@ -47,6 +48,12 @@ public final class ScenarioBatches {
     String[] values = new String[count];
     Arrays.setAll(values, i -> "r" + (baseOffset + i));
     return storedBatch(epoch, baseOffset, values);
+  }
+
+  /** Returns the stored batch with which a producer opens its first transaction. */
+  public static ByteBuffer transactionalRecord(long producerId, int leaderEpoch, long offset) {
+    ByteBuffer produced = builderOf("transactional").setProducer(producerId, (short) 0, 0).buildTransactional();
+    return ParsedBatches.assignOffsets(RecordBatches.parse(produced), offset, leaderEpoch).buffer();
   }
 
   public static ByteBuffer joined(ByteBuffer... batches) {

@@ -8,6 +8,7 @@ package io.tidemark.internal.replication;
 public final class ReplicaSettingsBuilder {
   private int fetchMaxBytes = ReplicaSettings.DEFAULT.fetchMaxBytes();
   private int fetchMaxWaitMs = ReplicaSettings.DEFAULT.fetchMaxWaitMs();
+  private int fetchMinBytes = ReplicaSettings.DEFAULT.fetchMinBytes();
   private long requestTimeoutMs = ReplicaSettings.DEFAULT.requestTimeoutMs();
   private long retryBackoffMs = ReplicaSettings.DEFAULT.retryBackoffMs();
   private int pendingMaxBytes = ReplicaSettings.DEFAULT.pendingMaxBytes();
@@ -21,6 +22,11 @@ public final class ReplicaSettingsBuilder {
 
   public ReplicaSettingsBuilder fetchMaxWaitMs(int value) {
     fetchMaxWaitMs = value;
+    return this;
+  }
+
+  public ReplicaSettingsBuilder fetchMinBytes(int value) {
+    fetchMinBytes = value;
     return this;
   }
 
@@ -48,7 +54,7 @@ public final class ReplicaSettingsBuilder {
     return new ReplicaSettings(
         fetchMaxBytes,
         fetchMaxWaitMs,
-        ReplicaSettings.DEFAULT.fetchMinBytes(),
+        fetchMinBytes,
         ReplicaSettings.DEFAULT.lagTimeMaxMs(),
         requestTimeoutMs,
         retryBackoffMs,

@@ -1,0 +1,123 @@
+package io.tidemark.internal.replication.follower;
+
+import static io.tidemark.internal.replication.ReplicaScenario.MS;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.EPOCH;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.FIRST_BATCH_END;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.LEADER;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.LOG_END;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.committedLog;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.fetchError;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.recordAt;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.tieredBelow;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.twoBatches;
+import static io.tidemark.internal.time.Deadlines.NEVER;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.EarlierProducers;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.replication.ReplicaEffect.Report;
+import io.tidemark.internal.replication.ReplicaEffect.Send;
+import io.tidemark.internal.replication.ReplicaSettings;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+/** Tests how a follower continues when an error, a timeout or another write interrupts its fetch loop. */
+class FollowerCoreTest {
+  private static final long BACKOFF_NANOS = ReplicaSettings.DEFAULT.retryBackoffMs() * MS;
+
+  private final FollowerCoreFixture follower = new FollowerCoreFixture(committedLog()).startInSync();
+
+  @Test
+  void a_request_for_epoch_offsets_is_repeated_after_a_timeout() {
+    follower.respond(fetchError(ErrorCode.OFFSET_OUT_OF_RANGE));
+    Send firstAttempt = follower.last(Send.class);
+
+    follower.advanceToDeadline();
+
+    assertThat(firstAttempt.request()).isInstanceOf(OffsetsForLeaderEpochRequest.class);
+    assertThat(follower.all(Send.class)).endsWith(firstAttempt, firstAttempt);
+  }
+
+  @Test
+  void a_fenced_request_for_epoch_offsets_is_never_retried() {
+    follower.respond(fetchError(ErrorCode.OFFSET_OUT_OF_RANGE));
+
+    follower.respond(OffsetsForLeaderEpochResponse.failed(ErrorCode.FENCED_LEADER_EPOCH));
+
+    assertThat(follower.core.nextDeadline()).isEqualTo(NEVER);
+  }
+
+  @Test
+  void a_follower_keeps_its_log_and_stops_if_epoch_offsets_show_that_the_leader_lacks_committed_records() {
+    follower.core.keepCommittedSince(EPOCH);
+    follower.respond(fetchError(ErrorCode.OFFSET_OUT_OF_RANGE));
+
+    follower.respond(new OffsetsForLeaderEpochResponse(ErrorCode.NONE, EPOCH, FIRST_BATCH_END, /* logStartOffset= */ 0, FIRST_BATCH_END));
+
+    assertThat(follower.core.isAheadOfLeader()).isTrue();
+    assertThat(follower.writer.isBusy()).isFalse();
+    assertThat(follower.core.nextDeadline()).isEqualTo(NEVER);
+  }
+
+  @Test
+  void a_response_with_impossible_offsets_changes_nothing_and_is_followed_by_a_backoff() {
+    follower.respond(FetchResponse.of(LOG_END, /* logStartOffset= */ LOG_END + 1, LEADER, EPOCH));
+
+    assertThat(follower.writer.isBusy()).isFalse();
+    assertThat(follower.core.nextDeadline()).isEqualTo(follower.now() + BACKOFF_NANOS);
+  }
+
+  @Test
+  void a_failed_request_for_producer_ids_is_followed_by_a_backoff() {
+    FollowerCoreFixture restarted = followerThatRequestsProducerIds();
+
+    restarted.respond(FetchProducerIdsResponse.failed(ErrorCode.UNKNOWN_LEADER_EPOCH));
+
+    assertThat(restarted.core.nextDeadline()).isEqualTo(restarted.now() + BACKOFF_NANOS);
+  }
+
+  @Test
+  void a_request_for_producer_ids_is_no_longer_outstanding_while_its_result_is_written() {
+    FollowerCoreFixture restarted = followerThatRequestsProducerIds();
+
+    restarted.respond(new FetchProducerIdsResponse(ErrorCode.NONE, EarlierProducers.NONE));
+
+    assertThat(restarted.writer.isBusy()).isTrue();
+    assertThat(restarted.core.awaits(restarted.lastRequestId())).isFalse();
+  }
+
+  @Test
+  void failed_reads_from_the_object_store_are_retried_and_only_the_first_failure_is_logged() {
+    for (String failure : List.of("access denied", "connection refused")) {
+      follower.respond(tieredBelow(LOG_END + 1));
+      follower.failTrailerRead(failure);
+      assertThat(follower.core.trailerFailure()).isEqualTo(failure);
+      follower.advanceToDeadline();
+    }
+
+    assertThat(follower.all(Report.class)).hasSize(1);
+    assertThat(follower.last(Report.class).message()).contains("access denied");
+  }
+
+  @Test
+  void a_deletion_that_precedes_a_queued_append_raises_the_high_watermark_only_to_the_log_start() {
+    var deleting = new FollowerCoreFixture(twoBatches(EPOCH, /* highWatermark= */ 0)).startInSync();
+    deleting.writer.write(new LogEvent.LogStartAdvanced(FIRST_BATCH_END), deleting.step());
+    deleting.respond(recordAt(LOG_END));
+
+    deleting.completeWrite();
+
+    assertThat(deleting.core.highWatermark()).isEqualTo(FIRST_BATCH_END);
+  }
+
+  private static FollowerCoreFixture followerThatRequestsProducerIds() {
+    return new FollowerCoreFixture(LogState.EMPTY.apply(new LogRestarted(LOG_END))).startOutOfSync();
+  }
+}
