@@ -254,7 +254,7 @@ public final class PendingProduces {
     // The byte limit does not apply while nothing is pending, or a batch larger than the limit
     // could never be written.
     if ((pendingBytes > 0 && pendingBytes + batch.sizeInBytes() > settings.pendingMaxBytes())
-        || awaitingCommit.size() + awaitingDisk.size() >= MAX_WAITING) {
+        || waitingRequests() >= MAX_WAITING) {
       rejectAsOverloaded(token, batch, step);
       return;
     }
@@ -276,19 +276,20 @@ public final class PendingProduces {
     unknownProducers.recordRejection(batch, producers, step.now());
     String message =
         "the leader's disk is too slow: %s bytes and %s requests are waiting; nothing was written"
-            .formatted(pendingBytes, awaitingCommit.size() + awaitingDisk.size());
+            .formatted(pendingBytes, waitingRequests());
     fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
   }
 
-  /**
-   * Acknowledges a retry of records that were already accepted, as soon as they are as durable as
-   * {@code acks} requires.
-   */
+  /** Acknowledges a retry of records that were already accepted, as soon as they are as durable as {@code acks} requires. If too many requests are waiting, a retry that would also have to wait fails with a retriable error. */
   void awaitAcks(long token, Acks acks, long baseOffset, long endOffset, ReplicaStep step) {
 
-    awaitAcks(
-        new PendingProduce(token, acks, baseOffset, endOffset, -1, step.now() + ACKS_TIMEOUT_NANOS),
-        step);
+    var retry = new PendingProduce(token, acks, baseOffset, endOffset, -1, step.now() + ACKS_TIMEOUT_NANOS);
+    if (!hasRequiredAcks(retry) && waitingRequests() >= MAX_WAITING) {
+      String message = "%s requests are already waiting for the leader's disk or the in-sync replicas; an earlier attempt of this write was accepted, and may still be committed".formatted(waitingRequests());
+      fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
+      return;
+    }
+    awaitAcks(retry, step);
   }
 
   private void awaitAcks(PendingProduce waiting, ReplicaStep step) {
@@ -299,6 +300,10 @@ public final class PendingProduces {
     } else if (waiting.acks() == Acks.ALL) {
       awaitingCommit.add(waiting);
     }
+  }
+
+  private int waitingRequests() {
+    return awaitingCommit.size() + awaitingDisk.size();
   }
 
   private boolean hasRequiredAcks(PendingProduce waiting) {

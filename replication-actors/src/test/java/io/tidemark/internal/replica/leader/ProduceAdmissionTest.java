@@ -151,6 +151,22 @@ class ProduceAdmissionTest {
   }
 
   @Test
+  void a_retry_that_would_exceed_the_limit_of_waiting_requests_times_out_with_an_unknown_result() {
+    for (int i = 0; i < MAX_WAITING; i++) {
+      produce(Acks.ALL, batchWithSequence(0, "m"));
+    }
+
+    long excess = produce(Acks.LEADER, batchWithSequence(0, "m"));
+    fixture.flush();
+    produces.completeAcknowledged(fixture.step());
+    long alreadyDurable = produce(Acks.LEADER, batchWithSequence(0, "m"));
+
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, fixture.errorOf(excess));
+    assertThat(((ProduceResponse) fixture.responseTo(excess)).message()).contains("may still be committed");
+    assertEquals(ErrorCode.NONE, fixture.errorOf(alreadyDurable));
+  }
+
+  @Test
   void a_retry_of_an_uncommitted_batch_gets_a_full_timeout_of_its_own() {
     produce(Acks.NONE, batchWithSequence(0, "m"));
     fixture.advanceMs(1_000);
