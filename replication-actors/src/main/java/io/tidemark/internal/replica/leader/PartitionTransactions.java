@@ -164,7 +164,7 @@ public final class PartitionTransactions {
       firstAttemptedSequences.remove(producer);
       return batch.baseSequence();
     }
-    if (firstAttemptedSequences.size() >= MAX_WAITING) {
+    if (firstAttemptedSequences.size() >= MAX_WAITING && !firstAttemptedSequences.containsKey(producer)) {
       firstAttemptedSequences.remove(firstAttemptedSequences.keySet().iterator().next());
     }
     return firstAttemptedSequences.merge(producer, batch.baseSequence(), Math::min);

@@ -139,6 +139,18 @@ class TransactionVerificationTest {
   }
 
   @Test
+  void an_unknown_legacy_producer_cannot_skip_a_rejected_batch_when_the_table_of_producers_is_full() {
+    for (int i = 0; i < MAX_WAITING; i++) {
+      partition.produce(legacyProducer(PRODUCER_ID + i), 5);
+    }
+    partition.advanceMs(TIMEOUT_MS);
+
+    long skipping = partition.produce(LEGACY_PRODUCER, 6);
+
+    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, fixture.errorOf(skipping));
+  }
+
+  @Test
   void a_batch_times_out_if_the_coordinator_does_not_respond_for_30_seconds() {
     long write = partition.produce(PRODUCER, 0);
     assertEquals(fixture.inMs(TIMEOUT_MS), partition.transactions.nextDeadline());
