@@ -85,7 +85,7 @@ public final class LogResponses {
    */
   public static FetchResponse withAbortedTransactions(
       FetchResponse emptyResponse, ByteBuffer records, AbortedTransactionIndex index) {
-    if (index.entries().isEmpty() || !records.hasRemaining()) {
+    if (index.isEmpty() || !records.hasRemaining()) {
       return emptyResponse.withRecords(records);
     }
     List<RecordBatch> batches = RecordBatches.parse(records);

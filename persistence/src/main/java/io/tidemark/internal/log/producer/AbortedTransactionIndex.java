@@ -53,6 +53,10 @@ public final class AbortedTransactionIndex {
     return chunks;
   }
 
+  public boolean isEmpty() {
+    return chunks.isEmpty();
+  }
+
   /** Decodes and returns all entries, in the order of their abort markers. */
   public List<Entry> entries() {
     return chunks.stream().flatMap(chunk -> chunk.entries().stream()).toList();
