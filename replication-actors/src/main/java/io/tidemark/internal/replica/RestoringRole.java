@@ -89,11 +89,11 @@ final class RestoringRole implements ReplicaRole.Active {
   /** Returns how far the log has been restored, and why the last read failed, if it did. */
   RestoreProgress progress() {
     long endOffset = writer.log().endOffset();
-    boolean isWritten = complete && !writer.isBusy();
     if (failedRead != null && failedRead.failure() != null) {
       return new RestoreProgress(
-          endOffset, isWritten && !failedRead.lost(), failedRead.lost(), failedRead.failure());
+          endOffset, /* complete= */ false, failedRead.lost(), failedRead.failure());
     }
+    boolean isWritten = complete && !writer.isBusy();
     return isWritten ? RestoreProgress.completeAt(endOffset) : RestoreProgress.copyingAt(endOffset);
   }
 

@@ -86,7 +86,7 @@ final class PushWindow {
    * the limit of unacknowledged bytes.
    */
   boolean canPush(long offset, int appendBytes) {
-    return offset == pushedEndOffset && appendBytes > 0 && bytes + appendBytes <= maxBytes;
+    return offset == pushedEndOffset && bytes + appendBytes <= maxBytes;
   }
 
   /**
