@@ -36,11 +36,7 @@ class ConfigurationDocTest {
 
   private static final String ENTITIES = "### entity-failover.conf";
 
-  
-
-  private static final Pattern ROW =
-      Pattern.compile("\\| `([^`]+)` \\| `([^`]*)` \\|.*");
-  
+  private static final Pattern ROW = Pattern.compile("\\| `([^`]+)` \\| `([^`]*)` \\|.*");
 
   /** Returns the values in the hand-written tables between two headings, by their paths. */
   private static Map<String, String> documented(String fromHeading, String toHeading)

@@ -14,7 +14,9 @@ class CorruptEpochThresholdTest {
   private static final int LOG_EPOCH = 100_000_000;
 
   private static LogState logWithVoteIn(int epoch) {
-    return LogState.EMPTY.apply(records(LOG_EPOCH, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 0)).apply(votedFor(epoch, 2));
+    return LogState.EMPTY
+        .apply(records(LOG_EPOCH, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 0))
+        .apply(votedFor(epoch, 2));
   }
 
   @Test

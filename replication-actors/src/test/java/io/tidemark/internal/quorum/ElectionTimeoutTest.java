@@ -38,11 +38,13 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests when a voter stands for election, and how long a leader waits for a majority. The election
- * timeout is between 500 and 1,000 ms, and a leader normally resigns after 1,500 ms without fetches.
+ * timeout is between 500 and 1,000 ms, and a leader normally resigns after 1,500 ms without
+ * fetches.
  */
 class ElectionTimeoutTest {
   private static LoneMember voterWithOneRecord() {
-    return LoneMember.restartedWith(records(/* epoch= */ 1, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 0));
+    return LoneMember.restartedWith(
+        records(/* epoch= */ 1, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 0));
   }
 
   @Test
@@ -74,7 +76,8 @@ class ElectionTimeoutTest {
 
   @Test
   void the_second_successor_of_a_resigned_leader_waits_for_half_an_election_timeout() {
-    var resignation = new EndQuorumEpoch(EPOCH, LEADER, directory(1), List.of(2, 1), ResignationCause.SHUTDOWN);
+    var resignation =
+        new EndQuorumEpoch(EPOCH, LEADER, directory(1), List.of(2, 1), ResignationCause.SHUTDOWN);
     LoneMember member = follower().handle(new EndEpochReceived(resignation));
 
     assertFalse(requestsVotes(member.advanceMs(249)));
@@ -130,16 +133,21 @@ class ElectionTimeoutTest {
 
   @Test
   void a_voter_in_the_highest_possible_epoch_does_not_stand_for_election() {
-    LoneMember member = LoneMember.restartedWith(records(Integer.MAX_VALUE, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 0));
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(Integer.MAX_VALUE, /* from= */ 0, /* count= */ 1, /* highWatermark= */ 0));
 
     assertFalse(requestsVotes(member.advanceMs(1_000)));
   }
 
   @ParameterizedTest
   @CsvSource({"1, 0, 99", "2, 100, 199", "3, 200, 299", "4, 300, 399"})
-  void each_of_three_voters_has_its_own_slot_for_an_election_and_other_members_come_last(int id, long earliest, long latest) {
+  void each_of_three_voters_has_its_own_slot_for_an_election_and_other_members_come_last(
+      int id, long earliest, long latest) {
     for (int seed = 0; seed < 10; seed++) {
-      long delay = new VoterSet(VOTERS).electionDelayNanos(id, /* rangeNanos= */ 300, new QuorumStep(/* now= */ 0, seed));
+      long delay =
+          new VoterSet(VOTERS)
+              .electionDelayNanos(id, /* rangeNanos= */ 300, new QuorumStep(/* now= */ 0, seed));
 
       assertThat(delay).isBetween(earliest, latest);
     }

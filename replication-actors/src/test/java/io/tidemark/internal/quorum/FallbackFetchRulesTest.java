@@ -20,9 +20,9 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumEffect.RecordsRead;
 import io.tidemark.internal.quorum.model.QuorumEffect.SnapshotRead;
-import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput.LogFailed;
 import io.tidemark.internal.quorum.model.QuorumInput.ResponseReceived;
 import io.tidemark.internal.quorum.model.QuorumSettings;
@@ -37,12 +37,14 @@ import org.junit.jupiter.params.provider.CsvSource;
  */
 class FallbackFetchRulesTest {
   private static final int BACKOFF_MS = QuorumSettings.DEFAULT.retryBackoffMs();
-  private static final int TIMEOUT_MS = QuorumSettings.DEFAULT.fetchMaxWaitMs() + QuorumSettings.DEFAULT.requestTimeoutMs();
+  private static final int TIMEOUT_MS =
+      QuorumSettings.DEFAULT.fetchMaxWaitMs() + QuorumSettings.DEFAULT.requestTimeoutMs();
 
   private final LoneMember member = followerWithFailedLog();
 
   private static FetchResponse committed(ByteBuffer batch, long highWatermark) {
-    return FetchResponse.of(highWatermark, /* logStartOffset= */ 0, LEADER, EPOCH).withRecords(batch);
+    return FetchResponse.of(highWatermark, /* logStartOffset= */ 0, LEADER, EPOCH)
+        .withRecords(batch);
   }
 
   private void assertFetchIsRepeatedAfterBackoff() {
@@ -64,7 +66,8 @@ class FallbackFetchRulesTest {
   void fetched_records_are_passed_to_the_node_and_the_next_fetch_continues_after_them() {
     respond(member, committed(batchAt(1), /* highWatermark= */ 2));
 
-    assertEquals(new RecordsRead(batchAt(1), /* endOffset= */ 2), member.onlyEffect(RecordsRead.class));
+    assertEquals(
+        new RecordsRead(batchAt(1), /* endOffset= */ 2), member.onlyEffect(RecordsRead.class));
     assertEquals(2, member.onlySentRequest(FetchRequest.class).fetchOffset());
   }
 
@@ -90,8 +93,14 @@ class FallbackFetchRulesTest {
   }
 
   @ParameterizedTest(name = "{0}")
-  @CsvSource({"a new leader, 4, 4", "no leader, -1, 2", "this member, 1, 2", "the rejecting voter, 3, 2"})
-  void a_rejected_fetch_goes_to_the_named_leader_or_else_to_the_next_voter(String hint, int namedLeader, int expectedReceiver) {
+  @CsvSource({
+    "a new leader, 4, 4",
+    "no leader, -1, 2",
+    "this member, 1, 2",
+    "the rejecting voter, 3, 2"
+  })
+  void a_rejected_fetch_goes_to_the_named_leader_or_else_to_the_next_voter(
+      String hint, int namedLeader, int expectedReceiver) {
     respond(member, FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, namedLeader, EPOCH));
 
     assertEquals(expectedReceiver, lastRequest(member.advanceMs(BACKOFF_MS)).to());
@@ -101,7 +110,9 @@ class FallbackFetchRulesTest {
   void a_late_response_doubles_the_request_timeout() {
     long requestId = lastRequest(member).requestId();
 
-    member.advanceMs(TIMEOUT_MS).handle(new ResponseReceived(requestId, emptyResponse(LEADER, EPOCH)));
+    member
+        .advanceMs(TIMEOUT_MS)
+        .handle(new ResponseReceived(requestId, emptyResponse(LEADER, EPOCH)));
 
     assertEquals(LEADER, lastRequest(member).to());
     assertThat(member.advanceMs(2L * TIMEOUT_MS - 1).sentRequests(FetchRequest.class)).isEmpty();
@@ -110,9 +121,12 @@ class FallbackFetchRulesTest {
 
   @Test
   void a_late_snapshot_is_passed_to_the_node_and_fetching_continues_after_it_at_its_sender() {
-    long requestId = lastRequest(respond(member, errorFromLeader(ErrorCode.SNAPSHOT_NEEDED))).requestId();
+    long requestId =
+        lastRequest(respond(member, errorFromLeader(ErrorCode.SNAPSHOT_NEEDED))).requestId();
 
-    member.advanceMs(TIMEOUT_MS).handle(new ResponseReceived(requestId, wholeSnapshot(/* endOffset= */ 90, batchAt(0))));
+    member
+        .advanceMs(TIMEOUT_MS)
+        .handle(new ResponseReceived(requestId, wholeSnapshot(/* endOffset= */ 90, batchAt(0))));
 
     assertEquals(90, member.onlyEffect(SnapshotRead.class).snapshot().endOffset());
     assertEquals(90, member.onlySentRequest(FetchRequest.class).fetchOffset());
@@ -132,7 +146,8 @@ class FallbackFetchRulesTest {
   void the_fallback_continues_while_the_recovered_log_is_behind_the_applied_metadata() {
     long requestId = lastRequest(member).requestId();
 
-    recoverLog(member).handle(new ResponseReceived(requestId, committed(batchAt(1), /* highWatermark= */ 2)));
+    recoverLog(member)
+        .handle(new ResponseReceived(requestId, committed(batchAt(1), /* highWatermark= */ 2)));
 
     assertThat(member.effects(RecordsRead.class)).hasSize(1);
   }

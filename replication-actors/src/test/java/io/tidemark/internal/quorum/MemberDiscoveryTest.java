@@ -17,28 +17,33 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
 import io.tidemark.internal.quorum.model.QuorumEffect.SendHello;
+import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumInput.CreateRequested;
 import io.tidemark.internal.quorum.model.QuorumInput.HelloRequestReceived;
 import io.tidemark.internal.quorum.model.QuorumInput.HelloResponseReceived;
-import io.tidemark.internal.quorum.model.QuorumInput;
-import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
 import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests how quorum members find each other with Hello requests, and when they form a quorum alone. */
+/**
+ * Tests how quorum members find each other with Hello requests, and when they form a quorum alone.
+ */
 class MemberDiscoveryTest {
   private static List<String> helloReceivers(LoneMember member) {
     return member.effects(SendHello.class).stream().map(SendHello::address).toList();
   }
 
   private static QuorumInput helloResponse(int id, String address) {
-    return new HelloResponseReceived(new HelloResponse(id, directory(id), address, /* blank= */ false, VOTERS, NO_LEADER, /* epoch= */ 0));
+    return new HelloResponseReceived(
+        new HelloResponse(
+            id, directory(id), address, /* blank= */ false, VOTERS, NO_LEADER, /* epoch= */ 0));
   }
 
   private static QuorumInput helloRequest(int id, String address, boolean invites) {
-    return new HelloRequestReceived(TOKEN, new HelloRequest(id, directory(id), address, /* blank= */ false, invites));
+    return new HelloRequestReceived(
+        TOKEN, new HelloRequest(id, directory(id), address, /* blank= */ false, invites));
   }
 
   private static LoneMember afterFailedElection(LogEvent... events) {
@@ -51,10 +56,12 @@ class MemberDiscoveryTest {
   }
 
   @Test
-  void after_a_failed_election_a_member_asks_both_the_configured_and_the_added_voters_for_the_leader() {
+  void
+      after_a_failed_election_a_member_asks_both_the_configured_and_the_added_voters_for_the_leader() {
     List<Voter> voters = List.of(VOTERS.get(0), new Voter(4, directory(4), "host4:1"));
 
-    assertThat(helloReceivers(afterFailedElection(committedVoters(voters)))).containsExactly("host2:1", "host3:1", "host4:1");
+    assertThat(helloReceivers(afterFailedElection(committedVoters(voters))))
+        .containsExactly("host2:1", "host3:1", "host4:1");
   }
 
   @Test
@@ -64,7 +71,8 @@ class MemberDiscoveryTest {
     member.handle(helloRequest(4, "inviter:1", /* invites= */ true));
     member.handle(helloRequest(5, "observer:1", /* invites= */ false));
 
-    assertThat(helloReceivers(member.advanceMs(0))).containsExactly("host2:1", "host3:1", "inviter:1");
+    assertThat(helloReceivers(member.advanceMs(0)))
+        .containsExactly("host2:1", "host3:1", "inviter:1");
   }
 
   @Test
@@ -76,7 +84,10 @@ class MemberDiscoveryTest {
 
   @Test
   void a_hello_response_is_ignored_once_every_request_has_had_its_response() {
-    LoneMember member = afterFailedElection().handle(helloResponse(2, "host2:1")).handle(helloResponse(3, "host3:1"));
+    LoneMember member =
+        afterFailedElection()
+            .handle(helloResponse(2, "host2:1"))
+            .handle(helloResponse(3, "host3:1"));
 
     member.handle(helloResponse(2, "outdated:1"));
 
@@ -86,7 +97,8 @@ class MemberDiscoveryTest {
   @Test
   void manual_creation_gives_the_other_voters_two_hello_intervals_to_report_an_existing_quorum() {
     int intervalMs = QuorumSettings.DEFAULT.helloIntervalMs();
-    LoneMember member = LoneMember.withEmptyDisk("host1:1", Bootstrap.MANUAL).handle(new CreateRequested());
+    LoneMember member =
+        LoneMember.withEmptyDisk("host1:1", Bootstrap.MANUAL).handle(new CreateRequested());
 
     assertThat(member.advanceMs(intervalMs).core.voters()).isEmpty();
     assertThat(member.advanceMs(intervalMs).core.voters()).containsExactly(VOTERS.get(0));

@@ -23,7 +23,15 @@ class PeerAdmissionTest {
   private NodeIdentity self = node(CLUSTER, 2, "host2:1", List.of("host2:1"));
 
   private static NodeIdentity node(UUID clusterId, int id, String address, List<String> voters) {
-    return new NodeIdentity(clusterId, /* generation= */ 0, /* restoredFrom= */ null, id, new UUID(id, 0), address, NodeIdentity.hashesOf(voters), /* endOffset= */ 100);
+    return new NodeIdentity(
+        clusterId,
+        /* generation= */ 0,
+        /* restoredFrom= */ null,
+        id,
+        new UUID(id, 0),
+        address,
+        NodeIdentity.hashesOf(voters),
+        /* endOffset= */ 100);
   }
 
   private static NodeIdentity clientOf(UUID clusterId) {
@@ -33,12 +41,30 @@ class PeerAdmissionTest {
   /** Returns node 1 at its registered address, with another last registration in its own log. */
   private NodeIdentity restartedNode(long registrationOffset) {
     long endOffset = registrationOffset + 1;
-    var registration = new NodeIdentity.Registered(registrationOffset, OTHER_PROCESS, "host1:1".hashCode(), endOffset);
-    return new NodeIdentity(CLUSTER, /* generation= */ 0, /* restoredFrom= */ null, /* id= */ 1, new UUID(1, 0), "host1:1", self.voters(), endOffset, registration);
+    var registration =
+        new NodeIdentity.Registered(
+            registrationOffset, OTHER_PROCESS, "host1:1".hashCode(), endOffset);
+    return new NodeIdentity(
+        CLUSTER,
+        /* generation= */ 0,
+        /* restoredFrom= */ null,
+        /* id= */ 1,
+        new UUID(1, 0),
+        "host1:1",
+        self.voters(),
+        endOffset,
+        registration);
   }
 
   private boolean accepts(NodeIdentity peer) {
-    return new ClusterIdentityCheck(self, cluster.image, Map.of(), /* isQuorumHealthy= */ false, /* isEndorsedByVoters= */ false).check(peer).isEmpty();
+    return new ClusterIdentityCheck(
+            self,
+            cluster.image,
+            Map.of(),
+            /* isQuorumHealthy= */ false,
+            /* isEndorsedByVoters= */ false)
+        .check(peer)
+        .isEmpty();
   }
 
   @Test

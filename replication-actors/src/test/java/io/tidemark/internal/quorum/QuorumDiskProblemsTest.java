@@ -31,8 +31,8 @@ import io.tidemark.internal.quorum.model.QuorumInput.LogFailed;
 import io.tidemark.internal.quorum.model.QuorumInput.ResponseReceived;
 import io.tidemark.internal.quorum.model.QuorumInput.TimePassed;
 import io.tidemark.internal.quorum.model.QuorumInput.VoterSuspected;
-import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
 import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.quorum.model.QuorumMember.Bootstrap;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -43,7 +43,10 @@ class QuorumDiskProblemsTest {
   private static LoneMember leaderBehindItsFollowers() {
     LoneMember leader = activeLeader();
     leader.flushesAtOnce = false;
-    return leader.handle(appendOneRecord()).handle(acknowledgedBy(2, /* offset= */ 2)).handle(acknowledgedBy(3, /* offset= */ 2));
+    return leader
+        .handle(appendOneRecord())
+        .handle(acknowledgedBy(2, /* offset= */ 2))
+        .handle(acknowledgedBy(3, /* offset= */ 2));
   }
 
   /** Advances the time in short ticks, because a long jump would look like a process pause. */
@@ -59,7 +62,9 @@ class QuorumDiskProblemsTest {
     LoneMember leader = activeLeader().handle(new DiskHangs(1));
 
     assertFalse(leader.core.isLeader());
-    assertThat(leader.effects(SendEndEpoch.class)).extracting(it -> it.message().cause()).containsOnly(ResignationCause.SLOW_DISK);
+    assertThat(leader.effects(SendEndEpoch.class))
+        .extracting(it -> it.message().cause())
+        .containsOnly(ResignationCause.SLOW_DISK);
     assertThat(warningsOf(leader)).singleElement().asString().contains("disk hangs");
   }
 
@@ -143,12 +148,14 @@ class QuorumDiskProblemsTest {
 
   @Test
   void a_log_that_fails_during_its_first_recovery_is_recovered_again() {
-    var member = new QuorumMember(1, directory(1), "host1:1", List.of("host1:1"), Bootstrap.TOGETHER);
+    var member =
+        new QuorumMember(1, directory(1), "host1:1", List.of("host1:1"), Bootstrap.TOGETHER);
     var core = new QuorumCore(member, QuorumSettings.DEFAULT);
 
     core.on(new LogFailed(), /* nowNanos= */ 0, /* entropy= */ 0);
 
     assertNull(core.log());
-    assertThat(core.on(new TimePassed(), core.nextDeadline(0), /* entropy= */ 0)).containsExactly(new RecoverLog());
+    assertThat(core.on(new TimePassed(), core.nextDeadline(0), /* entropy= */ 0))
+        .containsExactly(new RecoverLog());
   }
 }

@@ -11,22 +11,22 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.Voter;
-import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.VotersRecord;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
-import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.quorum.model.QuorumEffect.SendVoteRequest;
+import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumInput.AppendRequested;
 import io.tidemark.internal.quorum.model.QuorumInput.BeginEpochReceived;
 import io.tidemark.internal.quorum.model.QuorumInput.LogFailed;
 import io.tidemark.internal.quorum.model.QuorumInput.LogRecovered;
 import io.tidemark.internal.quorum.model.QuorumInput.RequestReceived;
 import io.tidemark.internal.quorum.model.QuorumInput.ResponseReceived;
-import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.replication.ReplicaEffect.Report;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
@@ -51,12 +51,15 @@ final class QuorumFixtures {
 
   /** Returns a follower with an empty log whose first fetch has succeeded. */
   static LoneMember follower() {
-    return respond(LoneMember.restartedWith(knewLeader(EPOCH, LEADER)), emptyResponse(LEADER, EPOCH));
+    return respond(
+        LoneMember.restartedWith(knewLeader(EPOCH, LEADER)), emptyResponse(LEADER, EPOCH));
   }
 
   /** Returns the leader of epoch 1 after both other voters have acknowledged its first record. */
   static LoneMember activeLeader() {
-    return LoneMember.leading().handle(acknowledgedBy(2, /* offset= */ 1)).handle(acknowledgedBy(3, /* offset= */ 1));
+    return LoneMember.leading()
+        .handle(acknowledgedBy(2, /* offset= */ 1))
+        .handle(acknowledgedBy(3, /* offset= */ 1));
   }
 
   /** Returns the fetch with which a member acknowledges the records of epoch 1 below the offset. */
@@ -71,7 +74,8 @@ final class QuorumFixtures {
 
   /** Returns a batch with one record of {@link #EPOCH}. */
   static ByteBuffer batchAt(long offset) {
-    return ((BatchesAppended) records(EPOCH, offset, /* count= */ 1, /* highWatermark= */ 0)).batches();
+    return ((BatchesAppended) records(EPOCH, offset, /* count= */ 1, /* highWatermark= */ 0))
+        .batches();
   }
 
   static FetchResponse emptyResponse(int leaderId, int epoch) {
@@ -115,7 +119,10 @@ final class QuorumFixtures {
 
   /** Returns the warnings that the member's last input made it log. */
   static List<String> warningsOf(LoneMember member) {
-    return member.replicaEffects(Report.class).stream().filter(Report::warning).map(Report::message).toList();
+    return member.replicaEffects(Report.class).stream()
+        .filter(Report::warning)
+        .map(Report::message)
+        .toList();
   }
 
   /** Returns a follower that had applied offset 0 when its log failed. */
@@ -139,11 +146,21 @@ final class QuorumFixtures {
   }
 
   static FetchSnapshotResponse firstSnapshotPart(long endOffset, int totalBytes, ByteBuffer part) {
-    return new FetchSnapshotResponse(ErrorCode.NONE, new CurrentLeader(LEADER, EPOCH), endOffset, /* snapshotEpoch= */ 0, VOTERS, totalBytes, /* position= */ 0, part);
+    return new FetchSnapshotResponse(
+        ErrorCode.NONE,
+        new CurrentLeader(LEADER, EPOCH),
+        endOffset,
+        /* snapshotEpoch= */ 0,
+        VOTERS,
+        totalBytes,
+        /* position= */ 0,
+        part);
   }
 
   /** Returns the append of a committed voter set at offset 0. */
   static LogEvent committedVoters(List<Voter> voters) {
-    return new BatchesAppended(ParsedBatches.parseAndAssignOffsets(VotersRecord.createBatch(voters), 0, EPOCH), /* highWatermark= */ 1);
+    return new BatchesAppended(
+        ParsedBatches.parseAndAssignOffsets(VotersRecord.createBatch(voters), 0, EPOCH),
+        /* highWatermark= */ 1);
   }
 }

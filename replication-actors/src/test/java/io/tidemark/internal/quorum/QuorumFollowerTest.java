@@ -22,8 +22,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
-import io.tidemark.internal.quorum.model.QuorumEffect.Fatal;
 import io.tidemark.internal.quorum.model.QuorumEffect;
+import io.tidemark.internal.quorum.model.QuorumEffect.Fatal;
 import io.tidemark.internal.quorum.model.QuorumInput.SnapshotCreated;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.replication.ReplicaEffect.Persist;
@@ -31,14 +31,17 @@ import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how a quorum follower replaces its log by a snapshot, and what restarts its fetch timeout of
- * about 1,000 ms. The follower has five committed records.
+ * Tests how a quorum follower replaces its log by a snapshot, and what restarts its fetch timeout
+ * of about 1,000 ms. The follower has five committed records.
  */
 class QuorumFollowerTest {
   private static final int COMMITTED = 5;
   private static final int BACKOFF_MS = QuorumSettings.DEFAULT.retryBackoffMs();
 
-  private final LoneMember member = LoneMember.restartedWith(records(/* epoch= */ 0, /* from= */ 0, /* count= */ COMMITTED, COMMITTED), knewLeader(EPOCH, LEADER));
+  private final LoneMember member =
+      LoneMember.restartedWith(
+          records(/* epoch= */ 0, /* from= */ 0, /* count= */ COMMITTED, COMMITTED),
+          knewLeader(EPOCH, LEADER));
 
   private void startSnapshotDownload() {
     respond(member, errorFromLeader(ErrorCode.SNAPSHOT_NEEDED));
@@ -48,7 +51,14 @@ class QuorumFollowerTest {
   void a_follower_stops_permanently_if_following_the_leader_would_empty_its_log() {
     respond(member, errorFromLeader(ErrorCode.OFFSET_OUT_OF_RANGE));
 
-    respond(member, new OffsetsForLeaderEpochResponse(ErrorCode.NONE, /* epoch= */ -1, /* endOffset= */ -1, /* logStartOffset= */ 80, /* logEndOffset= */ 90));
+    respond(
+        member,
+        new OffsetsForLeaderEpochResponse(
+            ErrorCode.NONE,
+            /* epoch= */ -1,
+            /* endOffset= */ -1,
+            /* logStartOffset= */ 80,
+            /* logEndOffset= */ 90));
 
     assertThat(member.effects(Fatal.class)).hasSize(1);
     assertEquals(COMMITTED, member.disk.state().endOffset());
@@ -104,13 +114,16 @@ class QuorumFollowerTest {
 
     assertThat(warningsOf(member)).singleElement().asString().contains("damaged snapshot");
     assertThat(member.advanceMs(BACKOFF_MS - 1).sentRequests(FetchSnapshotRequest.class)).isEmpty();
-    assertEquals(FetchSnapshotRequest.LATEST, member.advanceMs(1).onlySentRequest(FetchSnapshotRequest.class).snapshotEnd());
+    assertEquals(
+        FetchSnapshotRequest.LATEST,
+        member.advanceMs(1).onlySentRequest(FetchSnapshotRequest.class).snapshotEnd());
   }
 
   @Test
   void a_snapshot_without_content_or_with_end_offset_zero_does_not_block_a_valid_snapshot() {
     startSnapshotDownload();
-    respond(member, wholeSnapshot(/* endOffset= */ 80, ByteBuffer.allocate(0))).advanceMs(BACKOFF_MS);
+    respond(member, wholeSnapshot(/* endOffset= */ 80, ByteBuffer.allocate(0)))
+        .advanceMs(BACKOFF_MS);
     respond(member, wholeSnapshot(/* endOffset= */ 0, batchAt(0))).advanceMs(BACKOFF_MS);
 
     respond(member, wholeSnapshot(/* endOffset= */ 90, batchAt(0)));

@@ -39,6 +39,7 @@ import io.tidemark.internal.quorum.model.QuorumEffect.BecameLeader;
 import io.tidemark.internal.quorum.model.QuorumEffect.LeaderChanged;
 import io.tidemark.internal.quorum.model.QuorumEffect.LostLeadership;
 import io.tidemark.internal.quorum.model.QuorumEffect.RespondToVote;
+import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumInput.EndEpochReceived;
 import io.tidemark.internal.quorum.model.QuorumInput.LogFailed;
 import io.tidemark.internal.quorum.model.QuorumInput.RequestReceived;
@@ -48,7 +49,6 @@ import io.tidemark.internal.quorum.model.QuorumInput.VoteRequestReceived;
 import io.tidemark.internal.quorum.model.QuorumInput.VoteResponseReceived;
 import io.tidemark.internal.quorum.model.QuorumInput.VoterChangeRequested;
 import io.tidemark.internal.quorum.model.QuorumInput.VoterSuspected;
-import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.VoterChange;
 import io.tidemark.internal.replication.ReplicaEffect.Persist;
 import java.util.List;
@@ -57,13 +57,18 @@ import org.junit.jupiter.api.Test;
 /** Tests which messages end a quorum member's role, and what the next role inherits. */
 class RoleTransitionsTest {
   private static QuorumInput demandToEnterEpoch(int epoch) {
-    return new EndEpochReceived(new EndQuorumEpoch(epoch, NO_LEADER, directory(1), List.of(1), ResignationCause.OUTDATED_EPOCH));
+    return new EndEpochReceived(
+        new EndQuorumEpoch(
+            epoch, NO_LEADER, directory(1), List.of(1), ResignationCause.OUTDATED_EPOCH));
   }
 
-  /** Makes a member that has requested pre-votes the controller, and returns the reason it gives. */
+  /**
+   * Makes a member that has requested pre-votes the controller, and returns the reason it gives.
+   */
   private static ElectionReason winElection(LoneMember member) {
     int epoch = elect(member).core.epoch();
-    member.handle(new RequestReceived(TOKEN, fetchBy(2, epoch, member.disk.state().endOffset(), epoch)));
+    member.handle(
+        new RequestReceived(TOKEN, fetchBy(2, epoch, member.disk.state().endOffset(), epoch)));
     return member.onlyEffect(BecameLeader.class).reason();
   }
 
@@ -89,7 +94,15 @@ class RoleTransitionsTest {
   void a_rejected_pre_vote_that_names_the_requester_as_leader_of_its_epoch_starts_no_election() {
     LoneMember member = LoneMember.restartedWith(votedFor(EPOCH, 1)).advanceMs(1_000);
 
-    member.handle(new VoteResponseReceived(new VoteResponse(ErrorCode.NONE, /* voter= */ 2, EPOCH, /* leaderId= */ 1, /* granted= */ false, /* preVote= */ true)));
+    member.handle(
+        new VoteResponseReceived(
+            new VoteResponse(
+                ErrorCode.NONE,
+                /* voter= */ 2,
+                EPOCH,
+                /* leaderId= */ 1,
+                /* granted= */ false,
+                /* preVote= */ true)));
 
     assertEquals(EPOCH, member.core.epoch());
   }
@@ -100,11 +113,14 @@ class RoleTransitionsTest {
 
     assertEquals(new LostLeadership(1), member.onlyEffect(LostLeadership.class));
     assertEquals(EPOCH, member.disk.state().vote().epoch());
-    assertEquals(new ElectionReason.LeaderResigned(1, ResignationCause.OUTDATED_EPOCH), winElection(member.advanceMs(0)));
+    assertEquals(
+        new ElectionReason.LeaderResigned(1, ResignationCause.OUTDATED_EPOCH),
+        winElection(member.advanceMs(0)));
   }
 
   @Test
-  void a_demand_to_enter_the_current_epoch_neither_deposes_the_leader_nor_counts_as_a_resignation() {
+  void
+      a_demand_to_enter_the_current_epoch_neither_deposes_the_leader_nor_counts_as_a_resignation() {
     LoneMember member = activeLeader().handle(demandToEnterEpoch(1));
     assertTrue(member.core.isLeader());
 
@@ -128,7 +144,8 @@ class RoleTransitionsTest {
 
     member.advanceMs(1_000).advanceMs(1_000);
 
-    assertEquals(new ElectionReason.LeaderResigned(1, ResignationCause.FAILED_LOG), winElection(member));
+    assertEquals(
+        new ElectionReason.LeaderResigned(1, ResignationCause.FAILED_LOG), winElection(member));
   }
 
   @Test
@@ -158,7 +175,9 @@ class RoleTransitionsTest {
   void a_voter_change_that_was_never_written_is_reverted_when_the_leader_resigns() {
     LoneMember leader = activeLeader();
     leader.flushesAtOnce = false;
-    leader.handle(appendOneRecord()).handle(new VoterChangeRequested(TOKEN, new VoterChange.Remove(3)));
+    leader
+        .handle(appendOneRecord())
+        .handle(new VoterChangeRequested(TOKEN, new VoterChange.Remove(3)));
     assertThat(leader.core.voters()).hasSize(2);
 
     leader.handle(new ResignRequested());
@@ -178,7 +197,8 @@ class RoleTransitionsTest {
 
   @Test
   void only_the_first_response_of_a_voter_counts_in_an_election() {
-    LoneMember member = LoneMember.restartedWith().advanceMs(1_000).handle(preVoteGrantedBy(2, /* epoch= */ 0));
+    LoneMember member =
+        LoneMember.restartedWith().advanceMs(1_000).handle(preVoteGrantedBy(2, /* epoch= */ 0));
 
     member.handle(voteRejectedBy(2, /* epoch= */ 1)).handle(voteGrantedBy(2, /* epoch= */ 1));
 

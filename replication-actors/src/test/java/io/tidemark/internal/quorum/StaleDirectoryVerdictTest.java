@@ -29,8 +29,8 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how {@link StaleDirectoryCheck} detects directories that were rolled back or predate a forced
- * recovery. The check runs on node 1, after one forced recovery.
+ * Tests how {@link StaleDirectoryCheck} detects directories that were rolled back or predate a
+ * forced recovery. The check runs on node 1, after one forced recovery.
  */
 class StaleDirectoryVerdictTest {
   private static final long GENERATION = 1;
@@ -40,9 +40,14 @@ class StaleDirectoryVerdictTest {
   /** The offset that the controller has recorded for the directory of node 2. */
   private static final long SEEN_OFFSET = 100;
 
-  private MetadataImage image = MetadataImage.EMPTY.apply(0, NodesImage.toDirectoriesSeen(Map.of(directory(2), SEEN_OFFSET)));
-  private LogState log = LogState.EMPTY.apply(new VotersRecorded(VOTERS)).apply(records(EPOCH, /* from= */ 0, OWN_END_OFFSET, /* highWatermark= */ 0));
-  private final StaleDirectoryCheck check = new StaleDirectoryCheck(OWN_DIRECTORY, () -> GENERATION, () -> log, () -> image);
+  private MetadataImage image =
+      MetadataImage.EMPTY.apply(0, NodesImage.toDirectoriesSeen(Map.of(directory(2), SEEN_OFFSET)));
+  private LogState log =
+      LogState.EMPTY
+          .apply(new VotersRecorded(VOTERS))
+          .apply(records(EPOCH, /* from= */ 0, OWN_END_OFFSET, /* highWatermark= */ 0));
+  private final StaleDirectoryCheck check =
+      new StaleDirectoryCheck(OWN_DIRECTORY, () -> GENERATION, () -> log, () -> image);
 
   private Verdict checkFetch(long generation, long offset) {
     return check.checkRequest(generation, fetchBy(2, EPOCH, offset, EPOCH));
@@ -54,20 +59,26 @@ class StaleDirectoryVerdictTest {
 
   @Test
   void a_fetch_below_the_offset_recorded_for_its_directory_is_rejected() {
-    assertEquals(new Reject(new Expectation(GENERATION, directory(2), SEEN_OFFSET)), checkFetch(GENERATION, SEEN_OFFSET - 1));
+    assertEquals(
+        new Reject(new Expectation(GENERATION, directory(2), SEEN_OFFSET)),
+        checkFetch(GENERATION, SEEN_OFFSET - 1));
     assertEquals(new Accept(), checkFetch(GENERATION, SEEN_OFFSET));
   }
 
   @Test
   void a_fetch_from_before_a_forced_recovery_is_rejected_with_the_current_generation() {
-    assertEquals(new Reject(new Expectation(GENERATION, /* directoryId= */ null, /* endOffset= */ 0)), checkFetch(GENERATION - 1, SEEN_OFFSET));
+    assertEquals(
+        new Reject(new Expectation(GENERATION, /* directoryId= */ null, /* endOffset= */ 0)),
+        checkFetch(GENERATION - 1, SEEN_OFFSET));
   }
 
   @Test
   void fetches_do_not_wait_for_metadata_that_was_committed_after_the_start() {
     checkFetch(GENERATION, SEEN_OFFSET);
 
-    log = log.apply(records(EPOCH, OWN_END_OFFSET, /* count= */ 1, /* highWatermark= */ OWN_END_OFFSET));
+    log =
+        log.apply(
+            records(EPOCH, OWN_END_OFFSET, /* count= */ 1, /* highWatermark= */ OWN_END_OFFSET));
 
     assertEquals(new Accept(), checkFetch(GENERATION, SEEN_OFFSET));
   }
@@ -94,7 +105,8 @@ class StaleDirectoryVerdictTest {
 
   @Test
   void a_member_that_has_missed_a_forced_recovery_needs_a_new_directory_id() {
-    assertThat(check.checkGeneration(GENERATION + 1)).isInstanceOfSatisfying(Renew.class, it -> assertEquals(GENERATION + 1, it.generation()));
+    assertThat(check.checkGeneration(GENERATION + 1))
+        .isInstanceOfSatisfying(Renew.class, it -> assertEquals(GENERATION + 1, it.generation()));
   }
 
   @Test

@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.quorum.model.QuorumEffect.RespondToVoterChange;
+import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumInput.RequestReceived;
 import io.tidemark.internal.quorum.model.QuorumInput.ResignRequested;
 import io.tidemark.internal.quorum.model.QuorumInput.VoterChangeRequested;
-import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.VoterChange;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,7 +20,8 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests at which times the quorum's leader may change the voters. */
 class VoterChangeTimingTest {
-  private static final QuorumInput REMOVE_VOTER_3 = new VoterChangeRequested(/* token= */ 0, new VoterChange.Remove(3));
+  private static final QuorumInput REMOVE_VOTER_3 =
+      new VoterChangeRequested(/* token= */ 0, new VoterChange.Remove(3));
 
   private static ErrorCode errorOf(LoneMember leader) {
     return leader.onlyEffect(RespondToVoterChange.class).error();
@@ -29,7 +30,9 @@ class VoterChangeTimingTest {
   @Test
   void a_leader_changes_no_voters_until_it_has_committed_a_record_of_its_own_epoch() {
     LoneMember leader = LoneMember.leading();
-    leader.handle(new RequestReceived(TOKEN, fetchBy(2, /* epoch= */ 1, /* offset= */ 0, /* lastEpoch= */ -1)));
+    leader.handle(
+        new RequestReceived(
+            TOKEN, fetchBy(2, /* epoch= */ 1, /* offset= */ 0, /* lastEpoch= */ -1)));
 
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(leader.handle(REMOVE_VOTER_3)));
     assertEquals(VOTERS, leader.core.voters());
@@ -42,7 +45,8 @@ class VoterChangeTimingTest {
 
   @ParameterizedTest
   @CsvSource({"501, REQUEST_TIMED_OUT", "1000, REQUEST_TIMED_OUT", "1001, INVALID_REQUEST"})
-  void a_change_that_needs_a_silent_voter_is_retriable_only_until_the_fetch_timeout(long silenceMs, ErrorCode expected) {
+  void a_change_that_needs_a_silent_voter_is_retriable_only_until_the_fetch_timeout(
+      long silenceMs, ErrorCode expected) {
     assertEquals(expected, errorOf(activeLeader().advanceMs(silenceMs).handle(REMOVE_VOTER_3)));
   }
 

@@ -8,17 +8,20 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
-import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaScenario;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that the leader of an internal topic sends its high watermark at once when a query on a follower may be waiting for it. */
+/**
+ * Tests that the leader of an internal topic sends its high watermark at once when a query on a
+ * follower may be waiting for it.
+ */
 class HighWatermarkPushRequestsTest {
   private static final int LEADER = 1;
   private static final int FOLLOWER = 2;
 
-  private final ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER).withTopicConfig(ScenarioTopics.INTERNAL);
+  private final ReplicaScenario scenario =
+      new ReplicaScenario(LEADER, FOLLOWER).withTopicConfig(ScenarioTopics.INTERNAL);
   private final ScenarioReplica follower = scenario.replica(FOLLOWER);
 
   @BeforeEach

@@ -20,7 +20,8 @@ class LeaderBackupRequestsTest {
   private static final int EPOCH = 1;
   private static final long MAX_PAUSE_MS = 300;
 
-  private final ArchivedPartition partition = new ArchivedPartition(ArchivedPartition.keepingAll(), LEADER, FOLLOWER);
+  private final ArchivedPartition partition =
+      new ArchivedPartition(ArchivedPartition.keepingAll(), LEADER, FOLLOWER);
   private final ReplicaScenario scenario = partition.scenario;
   private final ScenarioEffects effects = new ScenarioEffects(scenario);
   private final ScenarioReplica leader = scenario.replica(LEADER);
@@ -30,7 +31,8 @@ class LeaderBackupRequestsTest {
     commitOneRecord();
     scenario.produce(LEADER, Acks.ALL, "b");
 
-    var offsets = (BackupResponse.LogOffsets) request(new BackupRequest.DescribeLog(PARTITION, EPOCH));
+    var offsets =
+        (BackupResponse.LogOffsets) request(new BackupRequest.DescribeLog(PARTITION, EPOCH));
 
     assertThat(offsets.highWatermark()).isEqualTo(1);
     assertThat(offsets.endOffset()).isEqualTo(2);
@@ -40,7 +42,8 @@ class LeaderBackupRequestsTest {
   void resuming_reports_the_paused_high_watermark_and_then_commits_the_waiting_write() {
     long write = replicateDuringPause();
 
-    var offsets = (BackupResponse.LogOffsets) request(new BackupRequest.ResumeCommits(PARTITION, EPOCH));
+    var offsets =
+        (BackupResponse.LogOffsets) request(new BackupRequest.ResumeCommits(PARTITION, EPOCH));
 
     assertThat(offsets.highWatermark()).isEqualTo(1);
     assertThat(scenario.errorOf(write)).isEqualTo(ErrorCode.NONE);
@@ -113,7 +116,8 @@ class LeaderBackupRequestsTest {
   void a_leader_rejects_a_request_for_restore_progress() {
     commitOneRecord();
 
-    assertThat(request(new BackupRequest.DescribeRestore(PARTITION, EPOCH)).error()).isEqualTo(ErrorCode.INVALID_REQUEST);
+    assertThat(request(new BackupRequest.DescribeRestore(PARTITION, EPOCH)).error())
+        .isEqualTo(ErrorCode.INVALID_REQUEST);
   }
 
   private void commitOneRecord() {
@@ -122,7 +126,9 @@ class LeaderBackupRequestsTest {
     partition.write("a");
   }
 
-  /** Commits one record, pauses commits, and replicates a second record. Returns that write's token. */
+  /**
+   * Commits one record, pauses commits, and replicates a second record. Returns that write's token.
+   */
   private long replicateDuringPause() {
     commitOneRecord();
     request(new BackupRequest.PauseCommits(PARTITION, EPOCH, MAX_PAUSE_MS));
@@ -132,7 +138,8 @@ class LeaderBackupRequestsTest {
   }
 
   private BackupResponse.UploadProgress requestUpload() {
-    return (BackupResponse.UploadProgress) request(new BackupRequest.UploadRecords(PARTITION, EPOCH, /* endOffset= */ 1));
+    return (BackupResponse.UploadProgress)
+        request(new BackupRequest.UploadRecords(PARTITION, EPOCH, /* endOffset= */ 1));
   }
 
   private ReplicaResponse request(BackupRequest request) {

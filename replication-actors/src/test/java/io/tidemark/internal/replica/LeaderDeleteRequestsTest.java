@@ -51,7 +51,10 @@ class LeaderDeleteRequestsTest {
 
   @Test
   void a_deletion_with_an_old_leader_epoch_is_fenced_without_a_leadership_check() {
-    long deletion = scenario.sendRequest(LEADER, new DeleteRecordsRequest(PARTITION, EPOCH - 1, DeleteRecordsRequest.HIGH_WATERMARK));
+    long deletion =
+        scenario.sendRequest(
+            LEADER,
+            new DeleteRecordsRequest(PARTITION, EPOCH - 1, DeleteRecordsRequest.HIGH_WATERMARK));
 
     assertThat(scenario.errorOf(deletion)).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
   }

@@ -66,14 +66,25 @@ class LeaderLagChecksTest {
     runFor(SETTINGS.slowFollowerTimeMaxMs() - STEP_MS);
     assertThat(scenario.produceResponse(write)).isNull();
 
-    var nextWrite = new ReplicaInput.RequestReceived(/* token= */ -1, new ProduceRequest(PARTITION, Acks.ALL, ScenarioBatches.batch("d")), /* internal= */ false, ScenarioBatches.TIMESTAMP);
+    var nextWrite =
+        new ReplicaInput.RequestReceived(
+            /* token= */ -1,
+            new ProduceRequest(PARTITION, Acks.ALL, ScenarioBatches.batch("d")),
+            /* internal= */ false,
+            ScenarioBatches.TIMESTAMP);
     List<ReplicaEffect> step = leader.core.on(nextWrite, scenario.now() + STEP_MS * MS);
 
-    assertThat(step).anyMatch(effect -> effect instanceof ReplicaEffect.Respond respond && respond.token() == write && respond.response().error() == ErrorCode.NONE);
+    assertThat(step)
+        .anyMatch(
+            effect ->
+                effect instanceof ReplicaEffect.Respond respond
+                    && respond.token() == write
+                    && respond.response().error() == ErrorCode.NONE);
   }
 
   @Test
-  void a_stalled_write_that_the_followers_have_finished_is_reported_once_after_the_maximum_flush_time() {
+  void
+      a_stalled_write_that_the_followers_have_finished_is_reported_once_after_the_maximum_flush_time() {
     stallLeadersWrite();
 
     runFor(SETTINGS.flushTimeMaxMs() - STEP_MS);

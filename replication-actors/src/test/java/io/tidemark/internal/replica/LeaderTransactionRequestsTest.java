@@ -23,15 +23,27 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a partition's leader replicates transactional batches and markers, and responds to each of them. */
+/**
+ * Tests that a partition's leader replicates transactional batches and markers, and responds to
+ * each of them.
+ */
 class LeaderTransactionRequestsTest {
   private static final int LEADER = 1;
   private static final int FOLLOWER = 2;
   private static final int COORDINATOR_EPOCH = 3;
   private static final long VERIFICATION_TIMEOUT_MS = 30_000;
-  private static final TransactionalProducer PRODUCER = new TransactionalProducer("orders", /* producerId= */ 7, /* epoch= */ (short) 0, /* legacy= */ false);
-  private static final WriteMarkerRequest COMMIT = new WriteMarkerRequest(PARTITION,
-      new TransactionMarker(PRODUCER.producerId(), /* producerEpoch= */ (short) 1, /* commit= */ true, COORDINATOR_EPOCH), /* legacy= */ false);
+  private static final TransactionalProducer PRODUCER =
+      new TransactionalProducer(
+          "orders", /* producerId= */ 7, /* epoch= */ (short) 0, /* legacy= */ false);
+  private static final WriteMarkerRequest COMMIT =
+      new WriteMarkerRequest(
+          PARTITION,
+          new TransactionMarker(
+              PRODUCER.producerId(),
+              /* producerEpoch= */ (short) 1,
+              /* commit= */ true,
+              COORDINATOR_EPOCH),
+          /* legacy= */ false);
 
   private final ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER);
   private final ScenarioEffects effects = new ScenarioEffects(scenario);
@@ -71,7 +83,8 @@ class LeaderTransactionRequestsTest {
 
     long marker = scenario.sendRequest(LEADER, COMMIT);
 
-    assertThat(effects.all(ReplicaEffect.Forward.class)).containsExactly(new ReplicaEffect.Forward(marker, COMMIT));
+    assertThat(effects.all(ReplicaEffect.Forward.class))
+        .containsExactly(new ReplicaEffect.Forward(marker, COMMIT));
     assertThat(scenario.replica(LEADER).disk.isWriting()).isFalse();
   }
 
@@ -82,7 +95,8 @@ class LeaderTransactionRequestsTest {
     long token = scenario.sendRequest(LEADER, new DescribeProducersRequest(PARTITION));
 
     assertThat(((DescribeProducersResponse) effects.responseTo(token)).producers())
-        .extracting(DescribeProducersResponse.ActiveProducer::openFrom).containsExactly(0L);
+        .extracting(DescribeProducersResponse.ActiveProducer::openFrom)
+        .containsExactly(0L);
   }
 
   @Test
@@ -113,12 +127,21 @@ class LeaderTransactionRequestsTest {
     var builder = new RecordBatchBuilder(Compression.NONE, /* initialBytes= */ 64);
     builder.setProducer(PRODUCER.producerId(), PRODUCER.epoch(), /* baseSequence= */ 0);
     builder.append(ScenarioBatches.TIMESTAMP, /* key= */ null, ByteBuffer.allocate(1), List.of());
-    return scenario.sendRequest(LEADER, new ProduceRequest(PARTITION, /* leaderEpoch= */ -1, Acks.ALL, builder.buildTransactional(), PRODUCER));
+    return scenario.sendRequest(
+        LEADER,
+        new ProduceRequest(
+            PARTITION, /* leaderEpoch= */ -1, Acks.ALL, builder.buildTransactional(), PRODUCER));
   }
 
   private void confirmTransaction() {
     long requestId = effects.last(ReplicaEffect.VerifyTransaction.class).requestId();
-    var accepted = new TransactionResponse.Accepted(ErrorCode.NONE, PRODUCER.producerId(), PRODUCER.epoch(), COORDINATOR_EPOCH, /* transaction= */ 1);
+    var accepted =
+        new TransactionResponse.Accepted(
+            ErrorCode.NONE,
+            PRODUCER.producerId(),
+            PRODUCER.epoch(),
+            COORDINATOR_EPOCH,
+            /* transaction= */ 1);
     scenario.input(LEADER, new ReplicaInput.ResponseReceived(requestId, accepted));
   }
 }

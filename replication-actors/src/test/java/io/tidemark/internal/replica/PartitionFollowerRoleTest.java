@@ -16,15 +16,20 @@ import io.tidemark.internal.replication.ReplicaScenario;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a partition's follower serves consumers, and how it copies records when its disk is nearly full. */
+/**
+ * Tests how a partition's follower serves consumers, and how it copies records when its disk is
+ * nearly full.
+ */
 class PartitionFollowerRoleTest {
   private static final int LEADER = 1;
   private static final int FOLLOWER = 2;
   private static final int WAIT_MS = 10_000;
   private static final int MAX_BYTES = 1 << 20;
   private static final long FULL_DISK_PAUSE_MS = 1_000;
-  private static final ReplicaInput.DiskSpace NEARLY_FULL = new ReplicaInput.DiskSpace(/* freeBytes= */ 1, "nearly full");
-  private static final ReplicaInput.DiskSpace ONLY_RESERVE_LEFT = new ReplicaInput.DiskSpace(/* freeBytes= */ 0, "full");
+  private static final ReplicaInput.DiskSpace NEARLY_FULL =
+      new ReplicaInput.DiskSpace(/* freeBytes= */ 1, "nearly full");
+  private static final ReplicaInput.DiskSpace ONLY_RESERVE_LEFT =
+      new ReplicaInput.DiskSpace(/* freeBytes= */ 0, "full");
 
   private final ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER);
   private final ScenarioEffects effects = new ScenarioEffects(scenario);
@@ -68,22 +73,32 @@ class PartitionFollowerRoleTest {
     scenario.settle();
 
     assertThat(follower.endOffset()).isOne();
-    assertThat(follower.throttle.reassignments().availableAtNanos(scenario.now())).isEqualTo(scenario.now());
+    assertThat(follower.throttle.reassignments().availableAtNanos(scenario.now()))
+        .isEqualTo(scenario.now());
   }
 
   @Test
-  void the_fetch_that_acknowledges_a_slow_write_tells_the_leader_that_a_local_consumer_still_waits() {
+  void
+      the_fetch_that_acknowledges_a_slow_write_tells_the_leader_that_a_local_consumer_still_waits() {
     electLeader();
-    scenario.sendRequest(FOLLOWER, FetchRequest.forConsumer(PARTITION, /* leaderEpoch= */ -1, /* offset= */ 0, WAIT_MS, MAX_BYTES), /* internal= */ true);
+    scenario.sendRequest(
+        FOLLOWER,
+        FetchRequest.forConsumer(
+            PARTITION, /* leaderEpoch= */ -1, /* offset= */ 0, WAIT_MS, MAX_BYTES),
+        /* internal= */ true);
     scenario.pauseDisks();
     replicate("a");
     follower.disk.persist();
 
-    List<ReplicaEffect> step = follower.core.on(new ReplicaInput.LogPersisted(follower.disk.state()), scenario.now() + 100 * MS);
+    List<ReplicaEffect> step =
+        follower.core.on(
+            new ReplicaInput.LogPersisted(follower.disk.state()), scenario.now() + 100 * MS);
 
-    assertThat(step).filteredOn(ReplicaEffect.Send.class::isInstance)
+    assertThat(step)
+        .filteredOn(ReplicaEffect.Send.class::isInstance)
         .map(effect -> (FetchRequest) ((ReplicaEffect.Send) effect).request())
-        .map(fetch -> ((Fetcher.Follower) fetch.fetcher()).hasWaitingConsumers()).containsExactly(true);
+        .map(fetch -> ((Fetcher.Follower) fetch.fetcher()).hasWaitingConsumers())
+        .containsExactly(true);
   }
 
   @Test
@@ -92,7 +107,11 @@ class PartitionFollowerRoleTest {
     electLeader();
     var consumer = new Fetcher.Consumer(/* rack= */ "", IsolationLevel.READ_COMMITTED);
 
-    FetchResponse response = scenario.fetch(FOLLOWER, FetchRequest.of(consumer, PARTITION, /* leaderEpoch= */ -1, /* offset= */ 0, WAIT_MS, MAX_BYTES));
+    FetchResponse response =
+        scenario.fetch(
+            FOLLOWER,
+            FetchRequest.of(
+                consumer, PARTITION, /* leaderEpoch= */ -1, /* offset= */ 0, WAIT_MS, MAX_BYTES));
 
     assertThat(response.highWatermark()).isEqualTo(2);
     assertThat(ScenarioBatches.records(response.records())).hasSize(1);

@@ -14,7 +14,9 @@ import org.junit.jupiter.api.Test;
 /** Tests that pushed responses reach the sender of a follower's last fetch. */
 class PendingRequestsTest {
   private static final int FOLLOWER = 2;
-  private static final FetchResponse RESPONSE = FetchResponse.failed(ErrorCode.NOT_LEADER_OR_FOLLOWER, PartitionState.NO_LEADER, /* leaderEpoch= */ 1);
+  private static final FetchResponse RESPONSE =
+      FetchResponse.failed(
+          ErrorCode.NOT_LEADER_OR_FOLLOWER, PartitionState.NO_LEADER, /* leaderEpoch= */ 1);
 
   private final PendingRequests requests = new PendingRequests();
 
@@ -32,6 +34,7 @@ class PendingRequestsTest {
 
   @Test
   void a_push_to_a_follower_without_a_kept_fetch_fails() {
-    assertThatThrownBy(() -> requests.push(new ReplicaEffect.Push(FOLLOWER, RESPONSE))).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> requests.push(new ReplicaEffect.Push(FOLLOWER, RESPONSE)))
+        .isInstanceOf(IllegalStateException.class);
   }
 }

@@ -17,7 +17,10 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.time.Deadlines;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a replica starts, checkpoints its high watermark, reports its role and releases its memory. */
+/**
+ * Tests how a replica starts, checkpoints its high watermark, reports its role and releases its
+ * memory.
+ */
 class ReplicaLifecycleTest {
   private static final int LEADER = 1;
   private static final int FOLLOWER = 2;
@@ -67,7 +70,8 @@ class ReplicaLifecycleTest {
     scenario.runUntilIdle();
     scenario.produce(LEADER, Acks.ALL, "a");
     scenario.runUntilIdle();
-    assertThat(leader.core.nextDeadline(scenario.now())).isEqualTo(scenario.now() + CHECKPOINT_INTERVAL_MS * MS);
+    assertThat(leader.core.nextDeadline(scenario.now()))
+        .isEqualTo(scenario.now() + CHECKPOINT_INTERVAL_MS * MS);
 
     scenario.advanceMs(CHECKPOINT_INTERVAL_MS);
     scenario.runUntilIdle();
@@ -134,7 +138,11 @@ class ReplicaLifecycleTest {
     leader.core.setMemoryAccount(new ReplicaMemoryAccount(budget, "orders"));
     recoverLeadersLog();
     electLeader();
-    scenario.produce(LEADER, Acks.ALL, ScenarioBatches.idempotentBatch(/* producerId= */ 7, /* producerEpoch= */ 0, /* sequence= */ 0, "a"));
+    scenario.produce(
+        LEADER,
+        Acks.ALL,
+        ScenarioBatches.idempotentBatch(
+            /* producerId= */ 7, /* producerEpoch= */ 0, /* sequence= */ 0, "a"));
     scenario.runUntilIdle();
     assertThat(budget.usedBytes(MemoryCategory.PRODUCERS)).isPositive();
 
@@ -144,7 +152,8 @@ class ReplicaLifecycleTest {
   }
 
   private static ReplicaNotice.ReplicaFailed failureOf(ScenarioReplica replica) {
-    return (ReplicaNotice.ReplicaFailed) replica.core.failureNotice("I/O error", /* damaged= */ false);
+    return (ReplicaNotice.ReplicaFailed)
+        replica.core.failureNotice("I/O error", /* damaged= */ false);
   }
 
   private void electLeader() {

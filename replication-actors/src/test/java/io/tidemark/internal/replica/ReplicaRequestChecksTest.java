@@ -20,7 +20,8 @@ class ReplicaRequestChecksTest {
   private static final int LEADER = 1;
   private static final int FOLLOWER = 2;
   private static final int EPOCH = 1;
-  private static final ReplicaInput.DiskSpace FULL = new ReplicaInput.DiskSpace(/* freeBytes= */ 0, "the disk is full");
+  private static final ReplicaInput.DiskSpace FULL =
+      new ReplicaInput.DiskSpace(/* freeBytes= */ 0, "the disk is full");
 
   private final ReplicaScenario scenario = new ReplicaScenario(LEADER, FOLLOWER);
   private final ScenarioEffects effects = new ScenarioEffects(scenario);
@@ -38,7 +39,8 @@ class ReplicaRequestChecksTest {
     scenario.replica(LEADER).diskSpace = FULL;
 
     long clientWrite = scenario.produce(LEADER, Acks.ALL, "b");
-    long coordinatorWrite = scenario.produce(LEADER, Acks.ALL, ScenarioBatches.batch("c"), /* internal= */ true);
+    long coordinatorWrite =
+        scenario.produce(LEADER, Acks.ALL, ScenarioBatches.batch("c"), /* internal= */ true);
     scenario.runUntilIdle();
 
     assertThat(scenario.errorOf(clientWrite)).isEqualTo(ErrorCode.DISK_FULL);
@@ -49,13 +51,16 @@ class ReplicaRequestChecksTest {
   void a_follower_with_a_full_disk_redirects_a_write_to_the_leader() {
     scenario.replica(FOLLOWER).diskSpace = FULL;
 
-    assertThat(scenario.errorOf(scenario.produce(FOLLOWER, Acks.ALL, "b"))).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    assertThat(scenario.errorOf(scenario.produce(FOLLOWER, Acks.ALL, "b")))
+        .isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
 
   @Test
-  void a_follower_acknowledges_a_wake_up_from_its_leader_and_fences_the_deposed_leader_of_epoch_zero() {
+  void
+      a_follower_acknowledges_a_wake_up_from_its_leader_and_fences_the_deposed_leader_of_epoch_zero() {
     long current = scenario.sendRequest(FOLLOWER, new WakeFollowerRequest(PARTITION, EPOCH));
-    long deposed = scenario.sendRequest(FOLLOWER, new WakeFollowerRequest(PARTITION, /* leaderEpoch= */ 0));
+    long deposed =
+        scenario.sendRequest(FOLLOWER, new WakeFollowerRequest(PARTITION, /* leaderEpoch= */ 0));
 
     assertThat(scenario.errorOf(current)).isEqualTo(ErrorCode.NONE);
     assertThat(scenario.errorOf(deposed)).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
@@ -66,8 +71,10 @@ class ReplicaRequestChecksTest {
     var withEpoch = new CompactRequest(PARTITION, /* leaderEpoch= */ 0);
     var withoutEpoch = new CompactRequest(PARTITION, /* leaderEpoch= */ -1);
 
-    assertThat(ReplicaCore.rejectionWithoutReplica(withEpoch).error()).isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
-    assertThat(ReplicaCore.rejectionWithoutReplica(withoutEpoch).error()).isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
+    assertThat(ReplicaCore.rejectionWithoutReplica(withEpoch).error())
+        .isEqualTo(ErrorCode.UNKNOWN_LEADER_EPOCH);
+    assertThat(ReplicaCore.rejectionWithoutReplica(withoutEpoch).error())
+        .isEqualTo(ErrorCode.NOT_LEADER_OR_FOLLOWER);
   }
 
   @Test
@@ -83,18 +90,26 @@ class ReplicaRequestChecksTest {
     scenario.produce(LEADER, Acks.ALL, "b");
     scenario.runUntilIdle();
 
-    assertThat(scenario.errorOf(readStream(LEADER, /* offset= */ 1))).isEqualTo(ErrorCode.OFFSET_NOT_AVAILABLE);
+    assertThat(scenario.errorOf(readStream(LEADER, /* offset= */ 1)))
+        .isEqualTo(ErrorCode.OFFSET_NOT_AVAILABLE);
   }
 
   @Test
   void a_stream_is_not_read_from_a_failed_log() {
     scenario.input(LEADER, new ReplicaInput.LogFailed());
 
-    assertThat(scenario.errorOf(readStream(LEADER, /* offset= */ 0))).isEqualTo(ErrorCode.OFFSET_NOT_AVAILABLE);
+    assertThat(scenario.errorOf(readStream(LEADER, /* offset= */ 0)))
+        .isEqualTo(ErrorCode.OFFSET_NOT_AVAILABLE);
   }
 
   private long readStream(int replica, long offset) {
-    var walk = new StreamWalk(offset, /* minOffset= */ 0, /* minNumber= */ 0, /* maxBytes= */ 1_024, /* maxValueBytes= */ 1_024);
+    var walk =
+        new StreamWalk(
+            offset,
+            /* minOffset= */ 0,
+            /* minNumber= */ 0,
+            /* maxBytes= */ 1_024,
+            /* maxValueBytes= */ 1_024);
     return scenario.sendRequest(replica, new ReadStreamRequest(PARTITION, walk));
   }
 }

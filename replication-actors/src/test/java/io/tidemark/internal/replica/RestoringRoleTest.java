@@ -19,13 +19,23 @@ import io.tidemark.internal.time.Deadlines;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a replica downloads its backup, retries failed reads, and shares the node's turns to download. */
+/**
+ * Tests how a replica downloads its backup, retries failed reads, and shares the node's turns to
+ * download.
+ */
 class RestoringRoleTest {
   private static final int REPLICA = 1;
   private static final int EPOCH = 1;
   private static final long FIRST_BACKOFF_MS = 50;
-  private static final RestoreState SOURCE = new RestoreState(RestoreState.Phase.FILLING, /* url= */ "", new Backup(ArchivedPartition.CLUSTER, 1, 0),
-      /* askedMs= */ 0, RestoreState.TopicCopy.NONE, /* tiers= */ false, /* fencedBelow= */ 0);
+  private static final RestoreState SOURCE =
+      new RestoreState(
+          RestoreState.Phase.FILLING,
+          /* url= */ "",
+          new Backup(ArchivedPartition.CLUSTER, 1, 0),
+          /* askedMs= */ 0,
+          RestoreState.TopicCopy.NONE,
+          /* tiers= */ false,
+          /* fencedBelow= */ 0);
 
   private final ReplicaScenario scenario = new ReplicaScenario(REPLICA);
   private final ScenarioEffects effects = new ScenarioEffects(scenario);
@@ -37,7 +47,9 @@ class RestoringRoleTest {
 
     download(appendAt(0));
 
-    assertThat(reads()).extracting(ReplicaEffect.ReadBackup::restoreToOpen).containsExactly(SOURCE, null);
+    assertThat(reads())
+        .extracting(ReplicaEffect.ReadBackup::restoreToOpen)
+        .containsExactly(SOURCE, null);
     assertThat(replica.disk.isWriting()).isTrue();
   }
 
@@ -90,7 +102,10 @@ class RestoringRoleTest {
 
     assertThat(reads()).hasSize(2);
     assertThat(replica.warnings).hasSize(1);
-    assertThat(progress()).isEqualTo(new BackupResponse.RestoreProgress(/* endOffset= */ 0, /* complete= */ false, /* lost= */ false, "timeout"));
+    assertThat(progress())
+        .isEqualTo(
+            new BackupResponse.RestoreProgress(
+                /* endOffset= */ 0, /* complete= */ false, /* lost= */ false, "timeout"));
   }
 
   @Test
@@ -147,28 +162,36 @@ class RestoringRoleTest {
   /** Lets other replicas of the node take all free turns, and returns how many there were. */
   private int takeFreeTurns() {
     int taken = 0;
-    while (replica.throttle.restores().requestTurn(new Object(), scenario.now()) == scenario.now()) {
+    while (replica.throttle.restores().requestTurn(new Object(), scenario.now())
+        == scenario.now()) {
       taken++;
     }
     return taken;
   }
 
   private void beginRestore() {
-    scenario.restore = new TopicRestoreState(SOURCE, /* sealed= */ false, /* retentionPaused= */ true, /* fencedBelow= */ 0);
+    scenario.restore =
+        new TopicRestoreState(
+            SOURCE, /* sealed= */ false, /* retentionPaused= */ true, /* fencedBelow= */ 0);
     scenario.elect(PartitionState.NO_LEADER, EPOCH);
   }
 
   private static LogEvent appendAt(long offset) {
-    return ScenarioBatches.appended(/* highWatermark= */ offset + 1, ScenarioBatches.storedBatch(/* epoch= */ 0, offset, "a"));
+    return ScenarioBatches.appended(
+        /* highWatermark= */ offset + 1, ScenarioBatches.storedBatch(/* epoch= */ 0, offset, "a"));
   }
 
   /** Completes the latest read with this event, or with the end of the backup for null. */
   private void download(LogEvent event) {
-    scenario.input(REPLICA, new ReplicaInput.BackupRead(lastReadId(), event, /* failure= */ null, /* lost= */ false));
+    scenario.input(
+        REPLICA,
+        new ReplicaInput.BackupRead(lastReadId(), event, /* failure= */ null, /* lost= */ false));
   }
 
   private void failRead() {
-    scenario.input(REPLICA, new ReplicaInput.BackupRead(lastReadId(), /* event= */ null, "timeout", /* lost= */ false));
+    scenario.input(
+        REPLICA,
+        new ReplicaInput.BackupRead(lastReadId(), /* event= */ null, "timeout", /* lost= */ false));
   }
 
   private long lastReadId() {

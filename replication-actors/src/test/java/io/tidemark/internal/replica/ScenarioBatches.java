@@ -1,8 +1,8 @@
 package io.tidemark.internal.replica;
 
-import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
+import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
@@ -52,7 +52,8 @@ public final class ScenarioBatches {
 
   /** Returns the stored batch with which a producer opens its first transaction. */
   public static ByteBuffer transactionalRecord(long producerId, int leaderEpoch, long offset) {
-    ByteBuffer produced = builderOf("transactional").setProducer(producerId, (short) 0, 0).buildTransactional();
+    ByteBuffer produced =
+        builderOf("transactional").setProducer(producerId, (short) 0, 0).buildTransactional();
     return ParsedBatches.assignOffsets(RecordBatches.parse(produced), offset, leaderEpoch).buffer();
   }
 

@@ -8,16 +8,19 @@ import io.tidemark.internal.replication.ReplicaScenario;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Records the effects of a scenario's replicas, including those that the scenario does not execute. */
+/**
+ * Records the effects of a scenario's replicas, including those that the scenario does not execute.
+ */
 final class ScenarioEffects {
   private final List<ReplicaEffect> effects = new ArrayList<>();
 
   ScenarioEffects(ReplicaScenario scenario) {
     var interceptor = scenario.effectInterceptor;
-    scenario.effectInterceptor = (replica, effect) -> {
-      effects.add(effect);
-      return interceptor.test(replica, effect);
-    };
+    scenario.effectInterceptor =
+        (replica, effect) -> {
+          effects.add(effect);
+          return interceptor.test(replica, effect);
+        };
   }
 
   /** Returns the effects of this type so far, oldest first. */
@@ -33,7 +36,10 @@ final class ScenarioEffects {
 
   /** Returns the response to a request that reads no records, or null while there is none. */
   ReplicaResponse responseTo(long token) {
-    return all(ReplicaEffect.Respond.class).stream().filter(effect -> effect.token() == token)
-        .map(ReplicaEffect.Respond::response).findFirst().orElse(null);
+    return all(ReplicaEffect.Respond.class).stream()
+        .filter(effect -> effect.token() == token)
+        .map(ReplicaEffect.Respond::response)
+        .findFirst()
+        .orElse(null);
   }
 }

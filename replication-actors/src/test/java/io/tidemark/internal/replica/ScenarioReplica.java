@@ -1,24 +1,24 @@
 package io.tidemark.internal.replica;
 
-import io.tidemark.internal.record.RecordBatches;
-import io.tidemark.internal.record.ParsedBatches;
-import io.tidemark.internal.record.RecordBatchBuilder;
-import io.tidemark.common.Compression;
-import java.nio.ByteBuffer;
 import static io.tidemark.internal.replica.ScenarioBatches.appended;
 import static io.tidemark.internal.replica.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replica.ScenarioBatches.records;
 import static io.tidemark.internal.replica.ScenarioBatches.storedBatch;
 
+import io.tidemark.common.Compression;
 import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.LogCompactor;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -85,7 +85,9 @@ public final class ScenarioReplica {
     var builder = new RecordBatchBuilder(Compression.NONE, /* initialBytes= */ 64);
     builder.setProducer(/* producerId= */ 7, /* producerEpoch= */ (short) 0, /* baseSequence= */ 0);
     builder.append(ScenarioBatches.TIMESTAMP, /* key= */ null, ByteBuffer.allocate(1), List.of());
-    ParsedBatches stored = ParsedBatches.assignOffsets(RecordBatches.parse(builder.buildTransactional()), log.endOffset(), batchEpoch);
+    ParsedBatches stored =
+        ParsedBatches.assignOffsets(
+            RecordBatches.parse(builder.buildTransactional()), log.endOffset(), batchEpoch);
     return with(appended(log.highWatermark(), RecordBatches.join(stored.list())));
   }
 

@@ -1,13 +1,18 @@
 package io.tidemark.internal.replica;
 
-
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 
 /** Topic settings that several scenarios share. */
 final class ScenarioTopics {
   /** An internal topic without retention limits, whose leader pushes records to its followers. */
-  static final ReplicaTopicConfig INTERNAL = new ReplicaTopicConfig(/* minInsyncReplicas= */ 1, /* maxBatchBytes= */ 1 << 20,
-      ReplicaTopicConfig.UNLIMITED, ReplicaTopicConfig.UNLIMITED, ReplicaTopicConfig.UNLIMITED, /* internal= */ true);
+  static final ReplicaTopicConfig INTERNAL =
+      new ReplicaTopicConfig(
+          /* minInsyncReplicas= */ 1,
+          /* maxBatchBytes= */ 1 << 20,
+          ReplicaTopicConfig.UNLIMITED,
+          ReplicaTopicConfig.UNLIMITED,
+          ReplicaTopicConfig.UNLIMITED,
+          /* internal= */ true);
 
   private ScenarioTopics() {}
 }

@@ -5,8 +5,8 @@ import static io.tidemark.internal.replica.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replication.ReplicaScenario.MS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogState;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -17,7 +17,9 @@ class LogWriterTest {
   private static final LogEvent CHECKPOINT = new LogEvent.HighWatermarkCheckpointed(0);
   private static final int BATCH_BYTES = batchAt(0).remaining();
 
-  private final LogEvent fourBatches = new BatchesAppended(joined(batchAt(0), batchAt(1), batchAt(2), batchAt(3)), /* highWatermark= */ 0);
+  private final LogEvent fourBatches =
+      new BatchesAppended(
+          joined(batchAt(0), batchAt(1), batchAt(2), batchAt(3)), /* highWatermark= */ 0);
   private final LogWriter writer = new LogWriter(LogState.EMPTY);
   private long now = 1_000 * MS;
 
@@ -25,7 +27,8 @@ class LogWriterTest {
   void a_read_of_the_append_in_flight_starts_at_the_offset_and_stops_at_the_size_limit() {
     write(fourBatches);
 
-    assertThat(writer.readInFlight(/* fromOffset= */ 1, 2 * BATCH_BYTES)).isEqualTo(joined(batchAt(1), batchAt(2)));
+    assertThat(writer.readInFlight(/* fromOffset= */ 1, 2 * BATCH_BYTES))
+        .isEqualTo(joined(batchAt(1), batchAt(2)));
   }
 
   @Test

@@ -164,7 +164,8 @@ public final class PartitionTransactions {
       firstAttemptedSequences.remove(producer);
       return batch.baseSequence();
     }
-    if (firstAttemptedSequences.size() >= MAX_WAITING && !firstAttemptedSequences.containsKey(producer)) {
+    if (firstAttemptedSequences.size() >= MAX_WAITING
+        && !firstAttemptedSequences.containsKey(producer)) {
       firstAttemptedSequences.remove(firstAttemptedSequences.keySet().iterator().next());
     }
     return firstAttemptedSequences.merge(producer, batch.baseSequence(), Math::min);

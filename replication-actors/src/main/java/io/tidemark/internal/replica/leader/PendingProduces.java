@@ -280,12 +280,19 @@ public final class PendingProduces {
     fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
   }
 
-  /** Acknowledges a retry of records that were already accepted, as soon as they are as durable as {@code acks} requires. If too many requests are waiting, a retry that would also have to wait fails with a retriable error. */
+  /**
+   * Acknowledges a retry of records that were already accepted, as soon as they are as durable as
+   * {@code acks} requires. If too many requests are waiting, a retry that would also have to wait
+   * fails with a retriable error.
+   */
   void awaitAcks(long token, Acks acks, long baseOffset, long endOffset, ReplicaStep step) {
 
-    var retry = new PendingProduce(token, acks, baseOffset, endOffset, -1, step.now() + ACKS_TIMEOUT_NANOS);
+    var retry =
+        new PendingProduce(token, acks, baseOffset, endOffset, -1, step.now() + ACKS_TIMEOUT_NANOS);
     if (!hasRequiredAcks(retry) && waitingRequests() >= MAX_WAITING) {
-      String message = "%s requests are already waiting for the leader's disk or the in-sync replicas; an earlier attempt of this write was accepted, and may still be committed".formatted(waitingRequests());
+      String message =
+          "%s requests are already waiting for the leader's disk or the in-sync replicas; an earlier attempt of this write was accepted, and may still be committed"
+              .formatted(waitingRequests());
       fail(token, ErrorCode.REQUEST_TIMED_OUT, message, step);
       return;
     }

@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a partition's leader changes with a new epoch, a reassignment or a shutdown, and when a provisional election becomes final. */
+/**
+ * Tests how a partition's leader changes with a new epoch, a reassignment or a shutdown, and when a
+ * provisional election becomes final.
+ */
 class LeaderTransitionsTest {
   private static final List<Integer> REPLICAS = List.of(1, 2, 3);
   private static final int EPOCH = 5;
@@ -18,7 +21,8 @@ class LeaderTransitionsTest {
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
 
   @Test
-  void bumping_the_epoch_of_a_leader_that_is_shutting_down_elects_its_successor_in_the_next_epoch() {
+  void
+      bumping_the_epoch_of_a_leader_that_is_shutting_down_elects_its_successor_in_the_next_epoch() {
     controller.requestShutdown(1);
 
     PartitionState next = election().bumpLeaderEpoch(ledBy(1)).orElseThrow();
@@ -45,8 +49,18 @@ class LeaderTransitionsTest {
   @Test
   void the_last_in_sync_replica_stays_in_the_isr_at_its_shutdown_and_its_reassignment_completes() {
     controller.requestShutdown(1);
-    var shrinking = new PartitionState(REPLICAS, /* isr= */ List.of(1), /* elr= */ List.of(), /* leader= */ 1, EPOCH, EPOCH, /* recovering= */ false,
-        /* adding= */ List.of(), /* removing= */ List.of(2, 3), /* offline= */ List.of());
+    var shrinking =
+        new PartitionState(
+            REPLICAS,
+            /* isr= */ List.of(1),
+            /* elr= */ List.of(),
+            /* leader= */ 1,
+            EPOCH,
+            EPOCH,
+            /* recovering= */ false,
+            /* adding= */ List.of(),
+            /* removing= */ List.of(2, 3),
+            /* offline= */ List.of());
 
     PartitionState next = election().handleControlledShutdown(shrinking, 1).orElseThrow();
 
@@ -56,7 +70,16 @@ class LeaderTransitionsTest {
 
   @Test
   void a_leader_stays_provisional_until_the_last_other_eligible_replica_has_lost_its_log() {
-    PartitionState provisional = new PartitionState(REPLICAS, /* isr= */ List.of(1), /* elr= */ List.of(2, 3), /* leader= */ 1, EPOCH, EPOCH, /* recovering= */ false).asProvisional();
+    PartitionState provisional =
+        new PartitionState(
+                REPLICAS,
+                /* isr= */ List.of(1),
+                /* elr= */ List.of(2, 3),
+                /* leader= */ 1,
+                EPOCH,
+                EPOCH,
+                /* recovering= */ false)
+            .asProvisional();
 
     PartitionState oneEligible = loseLog(provisional, 2);
 
@@ -65,14 +88,25 @@ class LeaderTransitionsTest {
   }
 
   private PartitionState loseLog(PartitionState state, int broker) {
-    return election().removeFromIsr(state, Set.of(broker), PartitionLeaderElection.Loss.WHOLE_LOG).orElseThrow();
+    return election()
+        .removeFromIsr(state, Set.of(broker), PartitionLeaderElection.Loss.WHOLE_LOG)
+        .orElseThrow();
   }
 
   private static PartitionState ledBy(int leader) {
-    return new PartitionState(REPLICAS, /* isr= */ REPLICAS, /* elr= */ List.of(), leader, EPOCH, EPOCH, /* recovering= */ false);
+    return new PartitionState(
+        REPLICAS,
+        /* isr= */ REPLICAS,
+        /* elr= */ List.of(),
+        leader,
+        EPOCH,
+        EPOCH,
+        /* recovering= */ false);
   }
 
   private PartitionLeaderElection election() {
-    return new PartitionLeaderElection(controller.image.brokers(), TopicConfig.parse(Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "2")));
+    return new PartitionLeaderElection(
+        controller.image.brokers(),
+        TopicConfig.parse(Map.of(TopicConfig.MIN_INSYNC_REPLICAS, "2")));
   }
 }

@@ -14,19 +14,30 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Tests a partition's first election after the quorum was recovered from a node that has no replica of the partition. */
+/**
+ * Tests a partition's first election after the quorum was recovered from a node that has no replica
+ * of the partition.
+ */
 class ElectionAfterForcedRecoveryTest {
   private static final int SURVIVOR = 3;
-  private static final long RECOVERY_WAIT = ControllerSettings.DEFAULT.sessionTimeout().toNanos() * LogComparisonElections.RECOVERY_WAIT_TIMEOUTS;
+  private static final long RECOVERY_WAIT =
+      ControllerSettings.DEFAULT.sessionTimeout().toNanos()
+          * LogComparisonElections.RECOVERY_WAIT_TIMEOUTS;
 
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
-  private final PartitionId orders = controller.createTopic("orders", /* replicationFactor= */ 2, Map.of());
-  private final PartitionId unclean = controller.createTopic("unclean", /* replicationFactor= */ 2, Map.of(TopicConfig.UNCLEAN_LEADER_ELECTION, "true"));
+  private final PartitionId orders =
+      controller.createTopic("orders", /* replicationFactor= */ 2, Map.of());
+  private final PartitionId unclean =
+      controller.createTopic(
+          "unclean",
+          /* replicationFactor= */ 2,
+          Map.of(TopicConfig.UNCLEAN_LEADER_ELECTION, "true"));
 
   @BeforeEach
   void recoverQuorumAndStartOneReplica() {
     controller.start(SURVIVOR);
-    controller.image = ForcedQuorumRecovery.recover(controller.image, /* voters= */ List.of(), SURVIVOR);
+    controller.image =
+        ForcedQuorumRecovery.recover(controller.image, /* voters= */ List.of(), SURVIVOR);
     controller.failOver();
     controller.restartCleanly(1, /* incarnation= */ 2);
   }
@@ -43,7 +54,8 @@ class ElectionAfterForcedRecoveryTest {
   }
 
   @Test
-  void an_empty_replica_is_elected_only_if_all_replicas_have_reported_and_unclean_elections_are_allowed() {
+  void
+      an_empty_replica_is_elected_only_if_all_replicas_have_reported_and_unclean_elections_are_allowed() {
     controller.setLogEnd(1, /* lastEpoch= */ -1, /* endOffset= */ 0);
     controller.run(RECOVERY_WAIT + SECOND, 1);
     assertThat(controller.state(unclean).leader()).isEqualTo(PartitionState.NO_LEADER);
@@ -64,6 +76,8 @@ class ElectionAfterForcedRecoveryTest {
 
     controller.run(SECOND, 1, 2);
 
-    assertThat(controller.warnings).filteredOn(warning -> warning.contains("stays offline")).hasSize(1);
+    assertThat(controller.warnings)
+        .filteredOn(warning -> warning.contains("stays offline"))
+        .hasSize(1);
   }
 }

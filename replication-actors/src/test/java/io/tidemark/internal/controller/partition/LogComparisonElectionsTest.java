@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.partition;
 
-import io.tidemark.internal.protocol.controller.ReplicaLogEnd.EpochStart;
 import static io.tidemark.internal.controller.ControllerFixture.SECOND;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -10,6 +9,7 @@ import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
+import io.tidemark.internal.protocol.controller.ReplicaLogEnd.EpochStart;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayList;
@@ -17,15 +17,20 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests when the controller starts and stops asking a leaderless partition's replicas for their logs, and what it reports. */
+/**
+ * Tests when the controller starts and stops asking a leaderless partition's replicas for their
+ * logs, and what it reports.
+ */
 class LogComparisonElectionsTest {
   private static final List<Integer> REPLICAS = List.of(1, 2);
 
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2);
   private final PartitionId orders = controller.createTopic("orders", REPLICAS.size(), Map.of());
-  private final PartitionId invoices = controller.createTopic("invoices", REPLICAS.size(), Map.of());
+  private final PartitionId invoices =
+      controller.createTopic("invoices", REPLICAS.size(), Map.of());
   private final MetadataBatchBuilder changes = new MetadataBatchBuilder(controller.image);
-  private final LogComparisonElections elections = new LogComparisonElections(controller.image, /* sessionTimeoutNanos= */ SECOND);
+  private final LogComparisonElections elections =
+      new LogComparisonElections(controller.image, /* sessionTimeoutNanos= */ SECOND);
   private long now;
 
   @Test
@@ -40,7 +45,8 @@ class LogComparisonElectionsTest {
   }
 
   @Test
-  void replicas_without_all_committed_records_are_polled_only_while_the_topic_allows_unclean_elections() {
+  void
+      replicas_without_all_committed_records_are_polled_only_while_the_topic_allows_unclean_elections() {
     loseLeader(orders, /* elr= */ List.of());
     assertThat(poll()).isEmpty();
 
@@ -66,7 +72,10 @@ class LogComparisonElectionsTest {
   void a_request_for_an_unclean_election_does_not_carry_over_to_the_next_outage() {
     loseLeader(orders, /* elr= */ REPLICAS);
     elections.requestUncleanElection(orders);
-    append(new MetadataRecord.PartitionChanged(orders, changes.electionOf(orders).electCleanly(state(orders), /* leader= */ 1).orElseThrow()));
+    append(
+        new MetadataRecord.PartitionChanged(
+            orders,
+            changes.electionOf(orders).electCleanly(state(orders), /* leader= */ 1).orElseThrow()));
 
     loseLeader(orders, /* elr= */ List.of());
 
@@ -91,17 +100,33 @@ class LogComparisonElectionsTest {
     reportLog(1, /* endOffset= */ 10);
     reportLog(2, /* endOffset= */ 9);
 
-    assertThat(advance(ControllerEffect.Inform.class)).extracting(ControllerEffect.Inform::message).singleElement().asString().contains("eligible: [1]");
+    assertThat(advance(ControllerEffect.Inform.class))
+        .extracting(ControllerEffect.Inform::message)
+        .singleElement()
+        .asString()
+        .contains("eligible: [1]");
   }
 
   private void loseLeader(PartitionId partition, List<Integer> elr) {
     PartitionState before = state(partition);
-    append(new MetadataRecord.PartitionChanged(partition, new PartitionState(REPLICAS, /* isr= */ List.of(), elr, PartitionState.NO_LEADER,
-        before.leaderEpoch() + 1, before.partitionEpoch() + 1, /* recovering= */ false)));
+    append(
+        new MetadataRecord.PartitionChanged(
+            partition,
+            new PartitionState(
+                REPLICAS,
+                /* isr= */ List.of(),
+                elr,
+                PartitionState.NO_LEADER,
+                before.leaderEpoch() + 1,
+                before.partitionEpoch() + 1,
+                /* recovering= */ false)));
   }
 
   private void allowUncleanElections(boolean allowed) {
-    append(new MetadataRecord.TopicConfigured(orders.topicId(), Map.of(TopicConfig.UNCLEAN_LEADER_ELECTION, String.valueOf(allowed))));
+    append(
+        new MetadataRecord.TopicConfigured(
+            orders.topicId(),
+            Map.of(TopicConfig.UNCLEAN_LEADER_ELECTION, String.valueOf(allowed))));
   }
 
   private void append(MetadataRecord record) {
@@ -110,14 +135,23 @@ class LogComparisonElectionsTest {
   }
 
   private void reportLog(int broker, long endOffset) {
-    var report = new ReplicaLogEnd(orders, broker, controller.brokerEpoch(broker), state(orders).partitionEpoch(), /* startOffset= */ 0, endOffset,
-        List.of(new EpochStart(/* epoch= */ 0, /* startOffset= */ 0)));
+    var report =
+        new ReplicaLogEnd(
+            orders,
+            broker,
+            controller.brokerEpoch(broker),
+            state(orders).partitionEpoch(),
+            /* startOffset= */ 0,
+            endOffset,
+            List.of(new EpochStart(/* epoch= */ 0, /* startOffset= */ 0)));
     elections.handleLogEnd(report, changes.image(), now);
   }
 
   /** Runs the elections once, and returns the partitions whose log ends were requested. */
   private List<PartitionId> poll() {
-    return advance(ControllerEffect.RequestLogEnd.class).stream().map(ControllerEffect.RequestLogEnd::partition).toList();
+    return advance(ControllerEffect.RequestLogEnd.class).stream()
+        .map(ControllerEffect.RequestLogEnd::partition)
+        .toList();
   }
 
   /** Runs the elections when the next requests are due, and returns the effects of this type. */

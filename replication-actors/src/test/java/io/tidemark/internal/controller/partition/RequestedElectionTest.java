@@ -11,20 +11,26 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** Tests the controller's responses to an operator's request for a preferred or an unclean election. */
+/**
+ * Tests the controller's responses to an operator's request for a preferred or an unclean election.
+ */
 class RequestedElectionTest {
-  private static final ControllerRequest PREFERRED = new ControllerRequest.ElectLeader("orders", /* partition= */ 0, /* unclean= */ false);
-  private static final ControllerRequest UNCLEAN = new ControllerRequest.ElectLeader("orders", /* partition= */ 0, /* unclean= */ true);
+  private static final ControllerRequest PREFERRED =
+      new ControllerRequest.ElectLeader("orders", /* partition= */ 0, /* unclean= */ false);
+  private static final ControllerRequest UNCLEAN =
+      new ControllerRequest.ElectLeader("orders", /* partition= */ 0, /* unclean= */ true);
 
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
-  private final PartitionId orders = controller.createTopic("orders", /* replicationFactor= */ 3, Map.of());
+  private final PartitionId orders =
+      controller.createTopic("orders", /* replicationFactor= */ 3, Map.of());
   private final int first = controller.state(orders).replicas().get(0);
   private final int second = controller.state(orders).replicas().get(1);
   private final int third = controller.state(orders).replicas().get(2);
 
   @Test
   void an_election_for_a_partition_beyond_the_last_is_rejected() {
-    var request = new ControllerRequest.ElectLeader("orders", /* partition= */ 1, /* unclean= */ false);
+    var request =
+        new ControllerRequest.ElectLeader("orders", /* partition= */ 1, /* unclean= */ false);
 
     assertThat(controller.errorOf(request)).isEqualTo(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
   }

@@ -45,7 +45,14 @@ class HighWatermarkPauseTest {
     fixture.append(1);
     pause.start(PAUSE_MS, fixture.now());
     fixture.append(1);
-    var offsets = new BackupResponse.LogOffsets(/* startOffset= */ 0, /* stableOffset= */ 1, /* highWatermark= */ 1, /* endOffset= */ 2, /* sealed= */ false, ByteBuffer.allocate(0));
+    var offsets =
+        new BackupResponse.LogOffsets(
+            /* startOffset= */ 0,
+            /* stableOffset= */ 1,
+            /* highWatermark= */ 1,
+            /* endOffset= */ 2,
+            /* sealed= */ false,
+            ByteBuffer.allocate(0));
 
     ByteBuffer epochs = pause.end(offsets).epochs();
 

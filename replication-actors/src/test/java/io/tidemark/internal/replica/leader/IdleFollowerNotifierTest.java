@@ -18,7 +18,9 @@ class IdleFollowerNotifierTest {
   private static final long DELAY_MS = ReplicaSettings.DEFAULT.requestTimeoutMs();
 
   private final LeaderFixture fixture = new LeaderFixture(B);
-  private final IdleFollowerNotifier notifier = new IdleFollowerNotifier(fixture.leader, fixture.isr, fixture.writer, ReplicaSettings.DEFAULT);
+  private final IdleFollowerNotifier notifier =
+      new IdleFollowerNotifier(
+          fixture.leader, fixture.isr, fixture.writer, ReplicaSettings.DEFAULT);
 
   @BeforeEach
   void appendARecord() {

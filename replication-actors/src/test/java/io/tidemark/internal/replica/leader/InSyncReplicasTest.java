@@ -52,7 +52,8 @@ class InSyncReplicasTest {
   }
 
   @Test
-  void the_committed_offset_and_the_replicated_log_start_are_unknown_until_all_members_have_fetched() {
+  void
+      the_committed_offset_and_the_replicated_log_start_are_unknown_until_all_members_have_fetched() {
     fixture.append(1);
     fixture.fetch(B, 1);
 
@@ -101,28 +102,40 @@ class InSyncReplicasTest {
   }
 
   @Test
-  void a_proposal_names_the_broker_epoch_of_the_last_fetch_even_if_the_follower_has_restarted_since() {
+  void
+      a_proposal_names_the_broker_epoch_of_the_last_fetch_even_if_the_follower_has_restarted_since() {
     fixture.fetch(B, 0);
-    fixture.setPeer(B, new PartitionView.Peer(BROKER_EPOCH + 1, /* eligible= */ true, /* rack= */ ""));
+    fixture.setPeer(
+        B, new PartitionView.Peer(BROKER_EPOCH + 1, /* eligible= */ true, /* rack= */ ""));
 
-    assertThat(proposeRemovalOfC().request().isr()).contains(new ControllerRequest.IsrMember(B, BROKER_EPOCH));
+    assertThat(proposeRemovalOfC().request().isr())
+        .contains(new ControllerRequest.IsrMember(B, BROKER_EPOCH));
   }
 
   @Test
   void a_proposal_names_the_broker_epoch_from_the_metadata_for_a_member_that_has_not_fetched() {
-    assertThat(proposeRemovalOfC().request().isr()).contains(new ControllerRequest.IsrMember(B, BROKER_EPOCH));
+    assertThat(proposeRemovalOfC().request().isr())
+        .contains(new ControllerRequest.IsrMember(B, BROKER_EPOCH));
   }
 
   @Test
   void a_proposal_is_retried_after_the_backoff_if_the_error_is_temporary() {
-    isr.handleProposalResponse(proposeRemovalOfC().requestId(), ErrorCode.NOT_CONTROLLER, /* state= */ null, fixture.now());
+    isr.handleProposalResponse(
+        proposeRemovalOfC().requestId(),
+        ErrorCode.NOT_CONTROLLER,
+        /* state= */ null,
+        fixture.now());
 
     assertEquals(fixture.inMs(SETTINGS.retryBackoffMs()), isr.nextDeadline());
   }
 
   @Test
   void a_proposal_with_an_outdated_partition_epoch_stays_pending_without_retries() {
-    isr.handleProposalResponse(proposeRemovalOfC().requestId(), ErrorCode.INVALID_UPDATE_VERSION, /* state= */ null, fixture.now());
+    isr.handleProposalResponse(
+        proposeRemovalOfC().requestId(),
+        ErrorCode.INVALID_UPDATE_VERSION,
+        /* state= */ null,
+        fixture.now());
 
     assertEquals(NEVER, isr.nextDeadline());
     assertTrue(isr.hasPendingProposal());

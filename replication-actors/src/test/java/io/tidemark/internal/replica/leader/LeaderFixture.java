@@ -37,9 +37,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * The log, the ISR and the clock of a partition's leader, for tests of a single part of that leader.
- * Unlike {@link ReplicaScenario}, it runs no followers and no timers, so a test sees exactly the
- * effects and deadlines of the part that it calls. All replicas begin in the ISR.
+ * The log, the ISR and the clock of a partition's leader, for tests of a single part of that
+ * leader. Unlike {@link ReplicaScenario}, it runs no followers and no timers, so a test sees
+ * exactly the effects and deadlines of the part that it calls. All replicas begin in the ISR.
  */
 final class LeaderFixture {
   static final int LEADER = 1;
@@ -60,7 +60,8 @@ final class LeaderFixture {
 
   private final List<Integer> replicas;
   private final Map<Integer, PartitionView.Peer> peers = new HashMap<>();
-  private ReplicaTopicConfig topic = ReplicaTopicConfig.keepingAll(/* minInsyncReplicas= */ 1, MAX_BATCH_BYTES);
+  private ReplicaTopicConfig topic =
+      ReplicaTopicConfig.keepingAll(/* minInsyncReplicas= */ 1, MAX_BATCH_BYTES);
   private TopicRestoreState restore = TopicRestoreState.NONE;
   private ReplicaStep step = new ReplicaStep(HOURS.toNanos(1));
   private int partitionEpoch;
@@ -69,11 +70,20 @@ final class LeaderFixture {
   LeaderFixture(Integer... followers) {
     replicas = Stream.concat(Stream.of(LEADER), Stream.of(followers)).toList();
     for (int follower : followers) {
-      peers.put(follower, new PartitionView.Peer(BROKER_EPOCH, /* eligible= */ true, /* rack= */ ""));
+      peers.put(
+          follower, new PartitionView.Peer(BROKER_EPOCH, /* eligible= */ true, /* rack= */ ""));
     }
-    isr = new InSyncReplicas(LEADER, viewOf(nextState(replicas, List.of())), ReplicaSettings.DEFAULT, requestIds);
+    isr =
+        new InSyncReplicas(
+            LEADER, viewOf(nextState(replicas, List.of())), ReplicaSettings.DEFAULT, requestIds);
     fetchPolicy = new PartitionFetchPolicy(isr, new TokenBucket(0));
-    leader = new LeaderCore(new FetchResponse.CurrentLeader(LEADER, EPOCH), writer, isr, fetchPolicy, /* highWatermark= */ 0);
+    leader =
+        new LeaderCore(
+            new FetchResponse.CurrentLeader(LEADER, EPOCH),
+            writer,
+            isr,
+            fetchPolicy,
+            /* highWatermark= */ 0);
     for (int follower : followers) {
       leader.followers().put(follower, FollowerProgress.initial(now(), /* inSync= */ true));
     }
@@ -83,7 +93,8 @@ final class LeaderFixture {
   }
 
   private PartitionState nextState(List<Integer> inSync, List<Integer> elr) {
-    return new PartitionState(replicas, inSync, elr, LEADER, EPOCH, partitionEpoch++, /* recovering= */ false);
+    return new PartitionState(
+        replicas, inSync, elr, LEADER, EPOCH, partitionEpoch++, /* recovering= */ false);
   }
 
   private PartitionView viewOf(PartitionState state) {
@@ -144,7 +155,9 @@ final class LeaderFixture {
   /** Durably appends this many records, each in a batch of its own. */
   void append(int records) {
     for (int i = 0; i < records; i++) {
-      write(new LogEvent.BatchesAppended(ScenarioBatches.storedBatch(EPOCH, endOffset(), "m"), leader.highWatermark()));
+      write(
+          new LogEvent.BatchesAppended(
+              ScenarioBatches.storedBatch(EPOCH, endOffset(), "m"), leader.highWatermark()));
     }
   }
 
@@ -162,10 +175,21 @@ final class LeaderFixture {
     leader.advanceHighWatermark(step);
   }
 
-  /** Lets a follower acknowledge the records below the offset, and the leader's log start offset. */
+  /**
+   * Lets a follower acknowledge the records below the offset, and the leader's log start offset.
+   */
   void fetch(int follower, long offset) {
-    var fetcher = new Fetcher.Follower(follower, BROKER_EPOCH, /* directoryId= */ null, offset, leader.startOffset(), /* highWatermark= */ 0);
-    FetchRequest request = FetchRequest.of(fetcher, PARTITION, EPOCH, offset, /* maxWaitMs= */ 0, MAX_BATCH_BYTES).withLastFetchedEpoch(EPOCH);
+    var fetcher =
+        new Fetcher.Follower(
+            follower,
+            BROKER_EPOCH,
+            /* directoryId= */ null,
+            offset,
+            leader.startOffset(),
+            /* highWatermark= */ 0);
+    FetchRequest request =
+        FetchRequest.of(fetcher, PARTITION, EPOCH, offset, /* maxWaitMs= */ 0, MAX_BATCH_BYTES)
+            .withLastFetchedEpoch(EPOCH);
     assertTrue(leader.handleFollowerFetch(nextToken++, request, fetcher, step));
   }
 

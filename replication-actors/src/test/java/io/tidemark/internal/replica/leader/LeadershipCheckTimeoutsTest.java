@@ -29,12 +29,24 @@ class LeadershipCheckTimeoutsTest {
   private static final long ROUND_GAP_MS = 10;
 
   private final LeaderFixture fixture = new LeaderFixture(B, C);
-  private final LeadershipCheck check = new LeadershipCheck(fixture.leader, fixture.isr, new SlowFollowerDetector(fixture.isr, SETTINGS), SETTINGS, fixture.requestIds, fixture.now());
+  private final LeadershipCheck check =
+      new LeadershipCheck(
+          fixture.leader,
+          fixture.isr,
+          new SlowFollowerDetector(fixture.isr, SETTINGS),
+          SETTINGS,
+          fixture.requestIds,
+          fixture.now());
 
   private long requestLatestOffset() {
-    var request = new ListOffsetsRequest(PARTITION, EPOCH, ListOffsetsRequest.Position.LATEST, /* timestamp= */ -1);
+    var request =
+        new ListOffsetsRequest(
+            PARTITION, EPOCH, ListOffsetsRequest.Position.LATEST, /* timestamp= */ -1);
     ReplicaInput.RequestReceived received = fixture.receive(request);
-    check.confirm(received, step -> fixture.leader.handleListOffsets(received.token(), request, step), fixture.step());
+    check.confirm(
+        received,
+        step -> fixture.leader.handleListOffsets(received.token(), request, step),
+        fixture.step());
     return received.token();
   }
 
@@ -43,7 +55,10 @@ class LeadershipCheckTimeoutsTest {
   }
 
   private void confirm(ReplicaEffect.Send request) {
-    check.handleResponse(request.requestId(), new ConfirmEpochResponse(ErrorCode.NONE, request.to(), EPOCH), fixture.step());
+    check.handleResponse(
+        request.requestId(),
+        new ConfirmEpochResponse(ErrorCode.NONE, request.to(), EPOCH),
+        fixture.step());
   }
 
   private void advanceMs(long millis) {

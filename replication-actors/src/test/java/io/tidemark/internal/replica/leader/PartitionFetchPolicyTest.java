@@ -20,18 +20,22 @@ class PartitionFetchPolicyTest {
   private final LeaderFixture fixture = new LeaderFixture(BROKER_ZERO, B);
 
   private int preferredReplica() {
-    return fixture.fetchPolicy.preferredReadReplica(RACK, /* fetchOffset= */ 0, fixture.leader.followers());
+    return fixture.fetchPolicy.preferredReadReplica(
+        RACK, /* fetchOffset= */ 0, fixture.leader.followers());
   }
 
   @Test
   void a_broker_without_an_assigned_replica_cannot_fetch_as_a_follower() {
     var unassigned = Fetcher.Follower.caughtUpTo(C, BROKER_EPOCH, /* offset= */ 0);
 
-    assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, fixture.fetchPolicy.validateFollower(PARTITION, unassigned));
+    assertEquals(
+        ErrorCode.UNKNOWN_LEADER_EPOCH,
+        fixture.fetchPolicy.validateFollower(PARTITION, unassigned));
   }
 
   @Test
-  void a_consumer_is_redirected_to_the_first_follower_in_its_rack_unless_another_has_more_records() {
+  void
+      a_consumer_is_redirected_to_the_first_follower_in_its_rack_unless_another_has_more_records() {
     fixture.append(2);
     for (int follower : List.of(BROKER_ZERO, B)) {
       fixture.setPeer(follower, new PartitionView.Peer(BROKER_EPOCH, /* eligible= */ true, RACK));

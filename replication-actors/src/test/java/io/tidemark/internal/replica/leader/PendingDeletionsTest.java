@@ -29,7 +29,8 @@ class PendingDeletionsTest {
   private static final long TIMEOUT_MS = 30_000;
 
   private final LeaderFixture fixture = new LeaderFixture(B);
-  private LogStartOffsetTracker tracker = new LogStartOffsetTracker(fixture.leader, fixture.isr, fixture.writer, /* uploads= */ null);
+  private LogStartOffsetTracker tracker =
+      new LogStartOffsetTracker(fixture.leader, fixture.isr, fixture.writer, /* uploads= */ null);
 
   @BeforeEach
   void commitRecords() {
@@ -40,7 +41,8 @@ class PendingDeletionsTest {
   private void useStore(ArchiveProgress content) {
     var uploads = new UploadFixture(fixture);
     uploads.list(content);
-    tracker = new LogStartOffsetTracker(fixture.leader, fixture.isr, fixture.writer, uploads.scheduler);
+    tracker =
+        new LogStartOffsetTracker(fixture.leader, fixture.isr, fixture.writer, uploads.scheduler);
   }
 
   private long deleteBefore(long offset) {
@@ -53,8 +55,16 @@ class PendingDeletionsTest {
 
   /** Checks retention at a time when all records have expired, and returns the reports. */
   private List<ReplicaEffect.Report> expireAllRecords(boolean diskNearlyFull) {
-    var topic = new ReplicaTopicConfig(/* minInsyncReplicas= */ 1, MAX_BATCH_BYTES, UNLIMITED, /* retentionMs= */ 1, UNLIMITED, /* internal= */ false);
-    tracker.checkRetention(topic, new ReplicaInput.CheckRetention(Long.MAX_VALUE, diskNearlyFull), fixture.step());
+    var topic =
+        new ReplicaTopicConfig(
+            /* minInsyncReplicas= */ 1,
+            MAX_BATCH_BYTES,
+            UNLIMITED,
+            /* retentionMs= */ 1,
+            UNLIMITED,
+            /* internal= */ false);
+    tracker.checkRetention(
+        topic, new ReplicaInput.CheckRetention(Long.MAX_VALUE, diskNearlyFull), fixture.step());
     return fixture.drain(ReplicaEffect.Report.class);
   }
 
@@ -128,7 +138,8 @@ class PendingDeletionsTest {
 
   @Test
   void retention_reports_the_deleted_offsets_once() {
-    assertThat(expireAllRecords(/* diskNearlyFull= */ false)).anyMatch(it -> it.message().contains("0 to 2"));
+    assertThat(expireAllRecords(/* diskNearlyFull= */ false))
+        .anyMatch(it -> it.message().contains("0 to 2"));
     assertThat(expireAllRecords(/* diskNearlyFull= */ false)).isEmpty();
   }
 
@@ -136,7 +147,8 @@ class PendingDeletionsTest {
   void retention_on_a_full_disk_warns_once_that_it_deletes_records_before_their_upload() {
     useStore(emptyStore());
 
-    assertThat(expireAllRecords(/* diskNearlyFull= */ true)).anyMatch(ReplicaEffect.Report::warning);
+    assertThat(expireAllRecords(/* diskNearlyFull= */ true))
+        .anyMatch(ReplicaEffect.Report::warning);
     assertThat(expireAllRecords(/* diskNearlyFull= */ true)).isEmpty();
   }
 }

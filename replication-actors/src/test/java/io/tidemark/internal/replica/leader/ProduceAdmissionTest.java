@@ -35,15 +35,27 @@ class ProduceAdmissionTest {
   private static final long PRODUCER = 9;
   private static final int MAX_WAITING = 10_000;
   private static final long ACKS_TIMEOUT_MS = 30_000;
-  private static final TopicRestoreState SEALED = new TopicRestoreState(/* source= */ null, /* sealed= */ true, /* retentionPaused= */ false, /* fencedBelow= */ 0);
+  private static final TopicRestoreState SEALED =
+      new TopicRestoreState(
+          /* source= */ null,
+          /* sealed= */ true,
+          /* retentionPaused= */ false,
+          /* fencedBelow= */ 0);
 
   private final LeaderFixture fixture = new LeaderFixture(B);
   private final MemoryBudget budget = MemoryBudget.unlimited();
   private PendingProduces produces = producesWithRoomFor(/* batches= */ 2);
 
   private PendingProduces producesWithRoomFor(int batches) {
-    ReplicaSettings settings = new ReplicaSettingsBuilder().pendingMaxBytes(batches * BATCH_BYTES).build();
-    return new PendingProduces(fixture.leader, fixture.isr, settings, fixture.writer, new UnknownProducerPolicy(), new ReplicaMemoryAccount(budget, "orders"));
+    ReplicaSettings settings =
+        new ReplicaSettingsBuilder().pendingMaxBytes(batches * BATCH_BYTES).build();
+    return new PendingProduces(
+        fixture.leader,
+        fixture.isr,
+        settings,
+        fixture.writer,
+        new UnknownProducerPolicy(),
+        new ReplicaMemoryAccount(budget, "orders"));
   }
 
   private static ByteBuffer batchWithSequence(int sequence, String value) {
@@ -74,23 +86,41 @@ class ProduceAdmissionTest {
 
   @Test
   void a_client_cannot_write_to_an_internal_topic_even_if_the_listener_has_validated_its_batch() {
-    fixture.setTopic(new ReplicaTopicConfig(/* minInsyncReplicas= */ 1, MAX_BATCH_BYTES, UNLIMITED, UNLIMITED, UNLIMITED, /* internal= */ true));
+    fixture.setTopic(
+        new ReplicaTopicConfig(
+            /* minInsyncReplicas= */ 1,
+            MAX_BATCH_BYTES,
+            UNLIMITED,
+            UNLIMITED,
+            UNLIMITED,
+            /* internal= */ true));
 
-    assertEquals(ErrorCode.INVALID_TOPIC_EXCEPTION, fixture.errorOf(produceValidatedByListener(batch("m"))));
+    assertEquals(
+        ErrorCode.INVALID_TOPIC_EXCEPTION, fixture.errorOf(produceValidatedByListener(batch("m"))));
   }
 
   @Test
   void the_size_limit_of_the_topic_also_applies_to_a_batch_that_the_listener_has_validated() {
     fixture.setTopic(ReplicaTopicConfig.keepingAll(/* minInsyncReplicas= */ 1, BATCH_BYTES));
 
-    assertEquals(ErrorCode.MESSAGE_TOO_LARGE, fixture.errorOf(produceValidatedByListener(batch("larger"))));
+    assertEquals(
+        ErrorCode.MESSAGE_TOO_LARGE, fixture.errorOf(produceValidatedByListener(batch("larger"))));
     assertEquals(ErrorCode.NONE, fixture.errorOf(produceValidatedByListener(batch("m"))));
   }
 
   @Test
   void a_topic_with_log_append_time_responds_with_the_time_of_the_leader() {
     var rules = new TimestampRules(UNLIMITED, UNLIMITED, /* logAppendTime= */ true);
-    fixture.setTopic(new ReplicaTopicConfig(/* minInsyncReplicas= */ 1, MAX_BATCH_BYTES, UNLIMITED, UNLIMITED, rules, /* internal= */ false, /* compaction= */ null, /* tiering= */ null));
+    fixture.setTopic(
+        new ReplicaTopicConfig(
+            /* minInsyncReplicas= */ 1,
+            MAX_BATCH_BYTES,
+            UNLIMITED,
+            UNLIMITED,
+            rules,
+            /* internal= */ false,
+            /* compaction= */ null,
+            /* tiering= */ null));
 
     long write = produce(Acks.NONE, ScenarioBatches.batchWithTimestamp(1));
 
@@ -124,7 +154,8 @@ class ProduceAdmissionTest {
 
   @Test
   void a_batch_above_the_limit_of_unwritten_bytes_is_accepted_while_the_disk_is_idle() {
-    assertEquals(ErrorCode.NONE, fixture.errorOf(produce(Acks.NONE, batch("x".repeat(3 * BATCH_BYTES)))));
+    assertEquals(
+        ErrorCode.NONE, fixture.errorOf(produce(Acks.NONE, batch("x".repeat(3 * BATCH_BYTES)))));
   }
 
   @Test
@@ -147,7 +178,8 @@ class ProduceAdmissionTest {
 
     assertEquals(MAX_WAITING, produces.endOffset());
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, fixture.errorOf(excess));
-    assertThat(((ProduceResponse) fixture.responseTo(excess)).message()).contains(MAX_WAITING + " requests");
+    assertThat(((ProduceResponse) fixture.responseTo(excess)).message())
+        .contains(MAX_WAITING + " requests");
   }
 
   @Test
@@ -162,7 +194,8 @@ class ProduceAdmissionTest {
     long alreadyDurable = produce(Acks.LEADER, batchWithSequence(0, "m"));
 
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, fixture.errorOf(excess));
-    assertThat(((ProduceResponse) fixture.responseTo(excess)).message()).contains("may still be committed");
+    assertThat(((ProduceResponse) fixture.responseTo(excess)).message())
+        .contains("may still be committed");
     assertEquals(ErrorCode.NONE, fixture.errorOf(alreadyDurable));
   }
 
@@ -190,7 +223,8 @@ class ProduceAdmissionTest {
   }
 
   @Test
-  void produces_that_fail_when_the_leadership_ends_release_their_memory_and_get_no_second_response() {
+  void
+      produces_that_fail_when_the_leadership_ends_release_their_memory_and_get_no_second_response() {
     long awaitingDisk = produce(Acks.LEADER, batch("m"));
     long awaitingCommit = produce(Acks.ALL, batch("m"));
 

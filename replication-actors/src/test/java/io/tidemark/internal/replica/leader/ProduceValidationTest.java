@@ -11,7 +11,8 @@ import org.junit.jupiter.api.Test;
 
 /** Which batches pass the checks that need only the topic's settings. */
 class ProduceValidationTest {
-  private static final ReplicaTopicConfig TOPIC = ReplicaTopicConfig.keepingAll(/* minInsyncReplicas= */ 1, BATCH_BYTES);
+  private static final ReplicaTopicConfig TOPIC =
+      ReplicaTopicConfig.keepingAll(/* minInsyncReplicas= */ 1, BATCH_BYTES);
 
   @Test
   void a_batch_above_the_size_limit_of_the_topic_is_rejected_as_too_large() {

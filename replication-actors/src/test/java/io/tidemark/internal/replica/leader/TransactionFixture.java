@@ -39,7 +39,14 @@ final class TransactionFixture {
   TransactionFixture(LeaderFixture fixture, ReplicaSettings settings) {
     this.fixture = fixture;
     var memory = new ReplicaMemoryAccount(MemoryBudget.unlimited(), "orders");
-    produces = new PendingProduces(fixture.leader, fixture.isr, settings, fixture.writer, new UnknownProducerPolicy(), memory);
+    produces =
+        new PendingProduces(
+            fixture.leader,
+            fixture.isr,
+            settings,
+            fixture.writer,
+            new UnknownProducerPolicy(),
+            memory);
     transactions = new PartitionTransactions(produces, settings, fixture.requestIds);
   }
 
@@ -54,7 +61,9 @@ final class TransactionFixture {
   static ByteBuffer transactionalBatch(TransactionalProducer producer, int sequence) {
     var builder = new RecordBatchBuilder(Compression.NONE, 64);
     builder.append(TIMESTAMP, /* key= */ null, ByteBuffer.allocate(1), List.of());
-    return builder.setProducer(producer.producerId(), producer.epoch(), sequence).buildTransactional();
+    return builder
+        .setProducer(producer.producerId(), producer.epoch(), sequence)
+        .buildTransactional();
   }
 
   /** Sends a transactional batch with one record, and returns the request's token. */
@@ -65,7 +74,9 @@ final class TransactionFixture {
   long produce(Acks acks, ByteBuffer batch, TransactionalProducer producer) {
     var request = new ProduceRequest(PARTITION, EPOCH, acks, batch, producer);
     ReplicaInput.RequestReceived received = fixture.receive(request);
-    transactions.handleProduce(new ValidatedProduce(received, request, RecordBatch.at(batch, batch.position())), fixture.step());
+    transactions.handleProduce(
+        new ValidatedProduce(received, request, RecordBatch.at(batch, batch.position())),
+        fixture.step());
     return received.token();
   }
 
@@ -85,24 +96,35 @@ final class TransactionFixture {
 
   /** Lets the coordinator confirm a transaction, and completes the resulting writes. */
   void confirm(long verificationId) {
-    var response = new TransactionResponse.Accepted(ErrorCode.NONE, PRODUCER_ID, PRODUCER.epoch(), COORDINATOR_EPOCH, /* transaction= */ 1);
+    var response =
+        new TransactionResponse.Accepted(
+            ErrorCode.NONE, PRODUCER_ID, PRODUCER.epoch(), COORDINATOR_EPOCH, /* transaction= */ 1);
     transactions.handleVerificationResponse(verificationId, response, fixture.step());
     completeWrites();
   }
 
   void reject(long verificationId, ErrorCode error) {
-    transactions.handleVerificationResponse(verificationId, new TransactionResponse.Failed(error, "rejected"), fixture.step());
+    transactions.handleVerificationResponse(
+        verificationId, new TransactionResponse.Failed(error, "rejected"), fixture.step());
   }
 
   /** Sends the marker that ends the transaction of {@link #PRODUCER} and increases its epoch. */
   long writeMarker(int coordinatorEpoch) {
-    var marker = new TransactionMarker(PRODUCER_ID, (short) (PRODUCER.epoch() + 1), /* commit= */ true, coordinatorEpoch);
+    var marker =
+        new TransactionMarker(
+            PRODUCER_ID, (short) (PRODUCER.epoch() + 1), /* commit= */ true, coordinatorEpoch);
     return send(new WriteMarkerRequest(PARTITION, marker, /* legacy= */ false));
   }
 
   /** Sends the marker that ends this transaction of {@link #LEGACY_PRODUCER}. */
   long writeLegacyMarker(long transaction) {
-    var marker = new TransactionMarker(PRODUCER_ID, LEGACY_PRODUCER.epoch(), /* commit= */ false, COORDINATOR_EPOCH, transaction);
+    var marker =
+        new TransactionMarker(
+            PRODUCER_ID,
+            LEGACY_PRODUCER.epoch(),
+            /* commit= */ false,
+            COORDINATOR_EPOCH,
+            transaction);
     return send(new WriteMarkerRequest(PARTITION, marker, /* legacy= */ true));
   }
 

@@ -20,12 +20,15 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which commit and abort markers a leader appends, and how it reports a marker that never comes. */
+/**
+ * Which commit and abort markers a leader appends, and how it reports a marker that never comes.
+ */
 class TransactionMarkerWritesTest {
   private static final long HANGING_MS = MINUTES.toMillis(20);
 
   private final LeaderFixture fixture = new LeaderFixture(B);
-  private final TransactionFixture partition = new TransactionFixture(fixture, ReplicaSettings.DEFAULT);
+  private final TransactionFixture partition =
+      new TransactionFixture(fixture, ReplicaSettings.DEFAULT);
 
   @BeforeEach
   void commitWithoutTheFollower() {
@@ -51,7 +54,8 @@ class TransactionMarkerWritesTest {
   }
 
   @Test
-  void a_retried_legacy_marker_is_deduplicated_and_acknowledged_only_when_the_original_is_committed() {
+  void
+      a_retried_legacy_marker_is_deduplicated_and_acknowledged_only_when_the_original_is_committed() {
     partition.begin(LEGACY_PRODUCER, 0);
     partition.writeLegacyMarker(/* transaction= */ 1);
 
@@ -98,7 +102,8 @@ class TransactionMarkerWritesTest {
   void a_marker_is_rejected_while_the_isr_is_below_its_minimum_size() {
     fixture.setMinIsr(2);
 
-    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, fixture.errorOf(partition.writeMarker(COORDINATOR_EPOCH)));
+    assertEquals(
+        ErrorCode.NOT_ENOUGH_REPLICAS, fixture.errorOf(partition.writeMarker(COORDINATOR_EPOCH)));
     assertFalse(fixture.writer.isBusy());
   }
 
@@ -111,6 +116,8 @@ class TransactionMarkerWritesTest {
     assertThat(fixture.drain(ReplicaEffect.Report.class)).isEmpty();
     partition.advanceMs(1);
 
-    assertThat(fixture.drain(ReplicaEffect.Report.class)).hasSize(1).allMatch(ReplicaEffect.Report::warning);
+    assertThat(fixture.drain(ReplicaEffect.Report.class))
+        .hasSize(1)
+        .allMatch(ReplicaEffect.Report::warning);
   }
 }

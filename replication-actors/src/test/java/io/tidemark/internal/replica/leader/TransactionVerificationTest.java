@@ -22,7 +22,9 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A leader opens a transaction only with a valid first batch that the coordinator has confirmed. */
+/**
+ * A leader opens a transaction only with a valid first batch that the coordinator has confirmed.
+ */
 class TransactionVerificationTest {
   private static final long OTHER_ID = PRODUCER_ID + 1;
   private static final long TIMEOUT_MS = 30_000;
@@ -77,7 +79,12 @@ class TransactionVerificationTest {
 
   @Test
   void a_producer_from_before_a_restore_cannot_open_a_transaction() {
-    fixture.setRestore(new TopicRestoreState(/* source= */ null, /* sealed= */ false, /* retentionPaused= */ false, /* fencedBelow= */ PRODUCER_ID + 1));
+    fixture.setRestore(
+        new TopicRestoreState(
+            /* source= */ null,
+            /* sealed= */ false,
+            /* retentionPaused= */ false,
+            /* fencedBelow= */ PRODUCER_ID + 1));
     long write = partition.produce(PRODUCER, 0);
 
     partition.confirm(partition.verificationId());
@@ -86,14 +93,16 @@ class TransactionVerificationTest {
   }
 
   @Test
-  void a_transactional_batch_is_invalid_without_acks_all_or_without_its_own_producer_in_the_request() {
+  void
+      a_transactional_batch_is_invalid_without_acks_all_or_without_its_own_producer_in_the_request() {
     ByteBuffer batch = transactionalBatch(PRODUCER, 0);
 
-    List<Long> writes = List.of(
-        partition.produce(Acks.LEADER, batch, PRODUCER),
-        partition.produce(Acks.ALL, batch, /* producer= */ null),
-        partition.produce(Acks.ALL, batch, producer(OTHER_ID, /* epoch= */ 0)),
-        partition.produce(Acks.ALL, batch, producer(PRODUCER_ID, /* epoch= */ 1)));
+    List<Long> writes =
+        List.of(
+            partition.produce(Acks.LEADER, batch, PRODUCER),
+            partition.produce(Acks.ALL, batch, /* producer= */ null),
+            partition.produce(Acks.ALL, batch, producer(OTHER_ID, /* epoch= */ 0)),
+            partition.produce(Acks.ALL, batch, producer(PRODUCER_ID, /* epoch= */ 1)));
 
     assertThat(writes.stream().map(fixture::errorOf)).containsOnly(ErrorCode.INVALID_REQUEST);
   }
@@ -101,7 +110,8 @@ class TransactionVerificationTest {
   @Test
   void a_non_transactional_batch_is_rejected_while_its_producer_has_an_open_transaction() {
     partition.begin(PRODUCER, 0);
-    ByteBuffer batch = ScenarioBatches.idempotentBatch(PRODUCER_ID, PRODUCER.epoch(), /* sequence= */ 1, "m");
+    ByteBuffer batch =
+        ScenarioBatches.idempotentBatch(PRODUCER_ID, PRODUCER.epoch(), /* sequence= */ 1, "m");
 
     long write = partition.produce(Acks.ALL, batch, /* producer= */ null);
 
@@ -120,7 +130,8 @@ class TransactionVerificationTest {
 
   @Test
   void a_transaction_that_does_not_begin_at_sequence_number_zero_is_rejected() {
-    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, fixture.errorOf(partition.produce(PRODUCER, 1)));
+    assertEquals(
+        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, fixture.errorOf(partition.produce(PRODUCER, 1)));
   }
 
   @Test
@@ -130,16 +141,20 @@ class TransactionVerificationTest {
       partition.produce(producer, 5);
       partition.reject(partition.verificationId(), ErrorCode.REQUEST_TIMED_OUT);
     }
-    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, fixture.errorOf(partition.produce(LEGACY_PRODUCER, 6)));
+    assertEquals(
+        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+        fixture.errorOf(partition.produce(LEGACY_PRODUCER, 6)));
 
     partition.writeLegacyMarker(/* transaction= */ 1);
 
     assertNull(fixture.responseTo(partition.produce(LEGACY_PRODUCER, 6)));
-    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, fixture.errorOf(partition.produce(other, 6)));
+    assertEquals(
+        ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, fixture.errorOf(partition.produce(other, 6)));
   }
 
   @Test
-  void an_unknown_legacy_producer_cannot_skip_a_rejected_batch_when_the_table_of_producers_is_full() {
+  void
+      an_unknown_legacy_producer_cannot_skip_a_rejected_batch_when_the_table_of_producers_is_full() {
     for (int i = 0; i < MAX_WAITING; i++) {
       partition.produce(legacyProducer(PRODUCER_ID + i), 5);
     }
@@ -174,7 +189,9 @@ class TransactionVerificationTest {
   @Test
   void batches_are_rejected_only_while_too_many_bytes_wait_for_coordinators() {
     int oneBatch = transactionalBatch(PRODUCER, 0).remaining();
-    partition = new TransactionFixture(fixture, new ReplicaSettingsBuilder().pendingMaxBytes(oneBatch).build());
+    partition =
+        new TransactionFixture(
+            fixture, new ReplicaSettingsBuilder().pendingMaxBytes(oneBatch).build());
     partition.produce(PRODUCER, 0);
 
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, fixture.errorOf(partition.produce(PRODUCER, 1)));
@@ -189,7 +206,8 @@ class TransactionVerificationTest {
       partition.produce(PRODUCER, sequence);
     }
 
-    assertEquals(ErrorCode.REQUEST_TIMED_OUT, fixture.errorOf(partition.produce(PRODUCER, MAX_WAITING)));
+    assertEquals(
+        ErrorCode.REQUEST_TIMED_OUT, fixture.errorOf(partition.produce(PRODUCER, MAX_WAITING)));
     partition.advanceMs(TIMEOUT_MS);
 
     assertNull(fixture.responseTo(partition.produce(PRODUCER, 0)));

@@ -24,7 +24,8 @@ class UnknownProducerPolicyTest {
   private long now;
 
   private static RecordBatch batchOf(long producerId, int sequence) {
-    return RecordBatch.at(ScenarioBatches.idempotentBatch(producerId, /* producerEpoch= */ 0, sequence, "m"), 0);
+    return RecordBatch.at(
+        ScenarioBatches.idempotentBatch(producerId, /* producerEpoch= */ 0, sequence, "m"), 0);
   }
 
   private void rejectFirstBatchOf(long producerId) {
@@ -53,7 +54,8 @@ class UnknownProducerPolicyTest {
 
   @Test
   void a_rejected_batch_blocks_the_next_batch_for_ten_seconds_after_its_last_rejection() {
-    producers = LogState.EMPTY.apply(new LogEvent.ProducersLearned(EarlierProducers.UNKNOWN)).producers();
+    producers =
+        LogState.EMPTY.apply(new LogEvent.ProducersLearned(EarlierProducers.UNKNOWN)).producers();
     rejectFirstBatchOf(PRODUCER);
     now += EXPIRY_NANOS / 2;
     rejectFirstBatchOf(PRODUCER);

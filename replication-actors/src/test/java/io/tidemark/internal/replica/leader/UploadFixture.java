@@ -31,13 +31,22 @@ final class UploadFixture {
 
   UploadFixture(LeaderFixture fixture) {
     this.fixture = fixture;
-    var settings = new ArchiveSettings("memory:", UPLOAD_INTERVAL_MS, BASE_INTERVAL_MS, RECORDS_PER_OBJECT * BATCH_BYTES);
+    var settings =
+        new ArchiveSettings(
+            "memory:", UPLOAD_INTERVAL_MS, BASE_INTERVAL_MS, RECORDS_PER_OBJECT * BATCH_BYTES);
     scheduler = new UploadScheduler(settings, fixture.leader, fixture.writer);
   }
 
   /** Describes an object that starts at offset 0. The base is null for an ordinary upload. */
   static ObjectName objectUpTo(long endOffset, long ageMs, ObjectName.Base base) {
-    return new ObjectName(endOffset, /* firstOffset= */ 0, EPOCH, TIMESTAMP, TIMESTAMP - ageMs, (int) endOffset * BATCH_BYTES, base);
+    return new ObjectName(
+        endOffset,
+        /* firstOffset= */ 0,
+        EPOCH,
+        TIMESTAMP,
+        TIMESTAMP - ageMs,
+        (int) endOffset * BATCH_BYTES,
+        base);
   }
 
   static ArchiveProgress emptyStore() {
@@ -54,8 +63,16 @@ final class UploadFixture {
 
   static ArchiveProgress storeWith(List<ObjectName> objects, List<ObjectName> baseParts) {
     var covering = new CoveringObjects(/* startOffset= */ 0, Long.MAX_VALUE, objects);
-    long bytesAfterBase = objects.stream().filter(it -> it.base() == null).mapToLong(ObjectName::batchBytes).sum();
-    return new ArchiveProgress(covering, covering.firstMissingFrom(0), ProducerStates.EMPTY, baseParts, ProducerStates.EMPTY, bytesAfterBase, TIMESTAMP);
+    long bytesAfterBase =
+        objects.stream().filter(it -> it.base() == null).mapToLong(ObjectName::batchBytes).sum();
+    return new ArchiveProgress(
+        covering,
+        covering.firstMissingFrom(0),
+        ProducerStates.EMPTY,
+        baseParts,
+        ProducerStates.EMPTY,
+        bytesAfterBase,
+        TIMESTAMP);
   }
 
   /** Starts and returns the task that is due, or returns null if there is none. */
@@ -76,11 +93,14 @@ final class UploadFixture {
 
   /** Completes a task, and returns whether the scheduler reports progress. */
   boolean complete(ArchiveTask task, ArchiveProgress result) {
-    return scheduler.handleResult(new ReplicaInput.ArchiveTaskCompleted(task, result, /* failure= */ null), fixture.step());
+    return scheduler.handleResult(
+        new ReplicaInput.ArchiveTaskCompleted(task, result, /* failure= */ null), fixture.step());
   }
 
   /** Fails a task, and returns whether the scheduler reports progress. */
   boolean fail(ArchiveTask task) {
-    return scheduler.handleResult(new ReplicaInput.ArchiveTaskCompleted(task, /* progress= */ null, "unreachable"), fixture.step());
+    return scheduler.handleResult(
+        new ReplicaInput.ArchiveTaskCompleted(task, /* progress= */ null, "unreachable"),
+        fixture.step());
   }
 }

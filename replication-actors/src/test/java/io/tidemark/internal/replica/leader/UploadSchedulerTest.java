@@ -27,7 +27,9 @@ import io.tidemark.internal.replica.ScenarioBatches;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** When a leader lists the object store, uploads new records, and uploads a compacted log's base. */
+/**
+ * When a leader lists the object store, uploads new records, and uploads a compacted log's base.
+ */
 class UploadSchedulerTest {
   private static final long FIRST_BACKOFF_MS = 100;
 
@@ -39,7 +41,14 @@ class UploadSchedulerTest {
   private void appendAndCompact(int records, long compactedAtMs) {
     fixture.append(records);
     long end = fixture.endOffset();
-    var range = new CompactedRange(/* startOffset= */ 0, end, end, end, /* tombstonesRemovedBelow= */ 0, CompactedRange.Tombstones.NONE);
+    var range =
+        new CompactedRange(
+            /* startOffset= */ 0,
+            end,
+            end,
+            end,
+            /* tombstonesRemovedBelow= */ 0,
+            CompactedRange.Tombstones.NONE);
     var survivor = new ParsedBatches(ScenarioBatches.storedBatch(EPOCH, end - 1, "m"));
     fixture.write(new LogEvent.HighWatermarkCheckpointed(end));
     fixture.write(new LogEvent.CompactionStarted(/* erasesWriteAhead= */ false));
@@ -145,7 +154,8 @@ class UploadSchedulerTest {
     fixture.append(RECORDS_PER_OBJECT);
 
     ArchiveTask.Upload first = uploads.startUpload();
-    uploads.complete(first, storeWith(oldObjects, List.of(objectUpTo(1, /* ageMs= */ 0, first.base()))));
+    uploads.complete(
+        first, storeWith(oldObjects, List.of(objectUpTo(1, /* ageMs= */ 0, first.base()))));
     ArchiveTask.Upload second = uploads.startUpload();
 
     assertNotNull(first.base());
@@ -160,7 +170,8 @@ class UploadSchedulerTest {
 
     ArchiveTask.Upload firstPart = uploads.startUpload();
     assertTrue(scheduler.isUploadingBase());
-    uploads.complete(firstPart, storeWith(List.of(), List.of(objectUpTo(1, /* ageMs= */ 0, firstPart.base()))));
+    uploads.complete(
+        firstPart, storeWith(List.of(), List.of(objectUpTo(1, /* ageMs= */ 0, firstPart.base()))));
     assertTrue(scheduler.isUploadingBase());
     uploads.fail(uploads.startUpload());
 
@@ -172,7 +183,8 @@ class UploadSchedulerTest {
     long compactedAtMs = TIMESTAMP + 1;
     appendAndCompact(2, compactedAtMs);
 
-    uploads.list(storeWith(objectUpTo(2, BASE_INTERVAL_MS, new ObjectName.Base(2, EPOCH, compactedAtMs))));
+    uploads.list(
+        storeWith(objectUpTo(2, BASE_INTERVAL_MS, new ObjectName.Base(2, EPOCH, compactedAtMs))));
 
     assertNull(uploads.startTask());
   }
@@ -181,7 +193,8 @@ class UploadSchedulerTest {
   void a_leader_change_without_a_later_compaction_causes_no_new_base() {
     appendAndCompact(2, TIMESTAMP);
 
-    uploads.list(storeWith(objectUpTo(2, BASE_INTERVAL_MS, new ObjectName.Base(2, EPOCH - 1, TIMESTAMP))));
+    uploads.list(
+        storeWith(objectUpTo(2, BASE_INTERVAL_MS, new ObjectName.Base(2, EPOCH - 1, TIMESTAMP))));
 
     assertNull(uploads.startTask());
   }

@@ -14,8 +14,8 @@ import static io.tidemark.internal.replication.follower.FollowerCoreFixture.twoB
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.FetchResponse.Archived;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.Archived;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaSettingsBuilder;
@@ -41,7 +41,8 @@ class FetchSchedulerTest {
   void a_fetch_uses_the_configured_min_bytes_until_a_consumer_waits_at_the_follower() {
     int minBytes = 10_000;
     ReplicaSettings settings = new ReplicaSettingsBuilder().fetchMinBytes(minBytes).build();
-    var batching = new FollowerCoreFixture(twoBatches(EPOCH, FIRST_BATCH_END), settings).startInSync();
+    var batching =
+        new FollowerCoreFixture(twoBatches(EPOCH, FIRST_BATCH_END), settings).startInSync();
     assertThat(batching.lastFetch().minBytes()).isEqualTo(minBytes);
 
     batching.core.expectConsumersUntil(batching.now() + 100 * MS, batching.step());
@@ -90,7 +91,8 @@ class FetchSchedulerTest {
   void a_new_log_start_offset_resets_the_fetch_wait_of_an_idle_follower() {
     becomeIdle();
 
-    follower.respond(FetchResponse.of(LOG_END, /* logStartOffset= */ FIRST_BATCH_END, LEADER, EPOCH));
+    follower.respond(
+        FetchResponse.of(LOG_END, /* logStartOffset= */ FIRST_BATCH_END, LEADER, EPOCH));
     follower.completeWrite();
 
     assertThat(follower.lastFetch().maxWaitMs()).isEqualTo(CONFIGURED_WAIT_MS);
@@ -174,6 +176,7 @@ class FetchSchedulerTest {
   }
 
   private static FetchResponse uploadedUpTo(long offset) {
-    return noRecords(LOG_END).with(new Archived(offset, offset, /* localStartOffset= */ 0, /* lastRemoteEpoch= */ -1));
+    return noRecords(LOG_END)
+        .with(new Archived(offset, offset, /* localStartOffset= */ 0, /* lastRemoteEpoch= */ -1));
   }
 }

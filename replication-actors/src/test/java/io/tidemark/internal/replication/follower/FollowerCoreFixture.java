@@ -10,13 +10,13 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
-import io.tidemark.internal.protocol.replica.FetchResponse.Archived;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.Archived;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.replica.ScenarioReplica;
 import io.tidemark.internal.replication.LogWriter;
-import io.tidemark.internal.replication.ReplicaEffect.Send;
 import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaEffect.Send;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.throttle.CatchUpScheduler;
@@ -34,14 +34,19 @@ final class FollowerCoreFixture {
   static final long FIRST_BATCH_END = 2;
   static final long LOG_END = 4;
   static final FollowerIdentity IDENTITY =
-      new FollowerIdentity(PARTITION, FOLLOWER, /* brokerEpoch= */ 1, /* directoryId= */ null, LEADER, EPOCH);
+      new FollowerIdentity(
+          PARTITION, FOLLOWER, /* brokerEpoch= */ 1, /* directoryId= */ null, LEADER, EPOCH);
 
   final LogWriter writer;
   final FollowerCore core;
 
   /** The node's throttle, which lets only one replica catch up at a time. */
   final ReplicationThrottle throttle =
-      ReplicationThrottle.create(/* bytesPerSecond= */ 0, /* processors= */ 1, TokenBucket::new, turns -> new CatchUpScheduler(1));
+      ReplicationThrottle.create(
+          /* bytesPerSecond= */ 0,
+          /* processors= */ 1,
+          TokenBucket::new,
+          turns -> new CatchUpScheduler(1));
 
   private final List<ReplicaStep> steps = new ArrayList<>();
   private long now = 1_000 * MS;
@@ -52,12 +57,20 @@ final class FollowerCoreFixture {
 
   FollowerCoreFixture(LogState log, ReplicaSettings settings) {
     writer = new LogWriter(log);
-    core = new FollowerCore(IDENTITY, settings, writer, log.highWatermark(), new RequestIdGenerator(1));
+    core =
+        new FollowerCore(
+            IDENTITY, settings, writer, log.highWatermark(), new RequestIdGenerator(1));
   }
 
   /** Returns a log with two batches of the given epoch. */
   static LogState twoBatches(int epoch, long highWatermark) {
-    return new ScenarioReplica(FOLLOWER).inEpoch(epoch).withBatchUpTo(FIRST_BATCH_END).withBatchUpTo(LOG_END).withHighWatermark(highWatermark).disk.state();
+    return new ScenarioReplica(FOLLOWER)
+        .inEpoch(epoch)
+        .withBatchUpTo(FIRST_BATCH_END)
+        .withBatchUpTo(LOG_END)
+        .withHighWatermark(highWatermark)
+        .disk
+        .state();
   }
 
   static LogState committedLog() {
@@ -73,7 +86,10 @@ final class FollowerCoreFixture {
     return noRecords(offset).withRecords(numberedBatch(EPOCH, offset, /* count= */ 1));
   }
 
-  /** Returns the response of a leader that has the records below this offset only in the object store. */
+  /**
+   * Returns the response of a leader that has the records below this offset only in the object
+   * store.
+   */
   static FetchResponse tieredBelow(long offset) {
     return noRecords(offset).with(new Archived(offset, offset, offset, EPOCH));
   }
@@ -82,7 +98,9 @@ final class FollowerCoreFixture {
     return FetchResponse.failed(error, LEADER, EPOCH);
   }
 
-  /** Starts without a throttle, as a member of the quorum does, so that fetches are never parked. */
+  /**
+   * Starts without a throttle, as a member of the quorum does, so that fetches are never parked.
+   */
   FollowerCoreFixture start() {
     core.start(step());
     return this;
@@ -137,7 +155,8 @@ final class FollowerCoreFixture {
   }
 
   void failTrailerRead(String failure) {
-    core.handleTrailerRead(last(ReplicaEffect.ReadTrailer.class).requestId(), /* event= */ null, failure, step());
+    core.handleTrailerRead(
+        last(ReplicaEffect.ReadTrailer.class).requestId(), /* event= */ null, failure, step());
   }
 
   void completeWrite() {
@@ -155,7 +174,11 @@ final class FollowerCoreFixture {
 
   /** Returns all effects of this type since the follower was created. */
   <T extends ReplicaEffect> List<T> all(Class<T> type) {
-    return steps.stream().flatMap(step -> step.effects().stream()).filter(type::isInstance).map(type::cast).toList();
+    return steps.stream()
+        .flatMap(step -> step.effects().stream())
+        .filter(type::isInstance)
+        .map(type::cast)
+        .toList();
   }
 
   <T extends ReplicaEffect> T last(Class<T> type) {

@@ -15,8 +15,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.EarlierProducers;
-import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -28,11 +28,15 @@ import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests how a follower continues when an error, a timeout or another write interrupts its fetch loop. */
+/**
+ * Tests how a follower continues when an error, a timeout or another write interrupts its fetch
+ * loop.
+ */
 class FollowerCoreTest {
   private static final long BACKOFF_NANOS = ReplicaSettings.DEFAULT.retryBackoffMs() * MS;
 
-  private final FollowerCoreFixture follower = new FollowerCoreFixture(committedLog()).startInSync();
+  private final FollowerCoreFixture follower =
+      new FollowerCoreFixture(committedLog()).startInSync();
 
   @Test
   void a_request_for_epoch_offsets_is_repeated_after_a_timeout() {
@@ -55,11 +59,14 @@ class FollowerCoreTest {
   }
 
   @Test
-  void a_follower_keeps_its_log_and_stops_if_epoch_offsets_show_that_the_leader_lacks_committed_records() {
+  void
+      a_follower_keeps_its_log_and_stops_if_epoch_offsets_show_that_the_leader_lacks_committed_records() {
     follower.core.keepCommittedSince(EPOCH);
     follower.respond(fetchError(ErrorCode.OFFSET_OUT_OF_RANGE));
 
-    follower.respond(new OffsetsForLeaderEpochResponse(ErrorCode.NONE, EPOCH, FIRST_BATCH_END, /* logStartOffset= */ 0, FIRST_BATCH_END));
+    follower.respond(
+        new OffsetsForLeaderEpochResponse(
+            ErrorCode.NONE, EPOCH, FIRST_BATCH_END, /* logStartOffset= */ 0, FIRST_BATCH_END));
 
     assertThat(follower.core.isAheadOfLeader()).isTrue();
     assertThat(follower.writer.isBusy()).isFalse();
@@ -118,6 +125,7 @@ class FollowerCoreTest {
   }
 
   private static FollowerCoreFixture followerThatRequestsProducerIds() {
-    return new FollowerCoreFixture(LogState.EMPTY.apply(new LogRestarted(LOG_END))).startOutOfSync();
+    return new FollowerCoreFixture(LogState.EMPTY.apply(new LogRestarted(LOG_END)))
+        .startOutOfSync();
   }
 }

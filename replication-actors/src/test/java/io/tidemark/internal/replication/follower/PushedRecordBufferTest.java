@@ -9,8 +9,8 @@ import static io.tidemark.internal.replication.follower.FollowerCoreFixture.reco
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.protocol.replica.FetchResponse.Cleaned;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.Cleaned;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -65,7 +65,8 @@ class PushedRecordBufferTest {
   void a_push_with_an_incomplete_batch_is_not_accepted() {
     ByteBuffer incomplete = recordAt(LOG_END).records().slice().limit(BATCH_BYTES - 1);
 
-    assertThat(buffer.inspectResponse(FETCH_ID, noRecords(LOG_END).withRecords(incomplete), log)).isNull();
+    assertThat(buffer.inspectResponse(FETCH_ID, noRecords(LOG_END).withRecords(incomplete), log))
+        .isNull();
   }
 
   private void push(FetchResponse response) {
@@ -73,6 +74,7 @@ class PushedRecordBufferTest {
   }
 
   private static FetchResponse compactedUpTo(long offset) {
-    return recordAt(offset).with(new Cleaned(offset, /* pass= */ 1, /* tombstonesRemovedBelow= */ 0, offset));
+    return recordAt(offset)
+        .with(new Cleaned(offset, /* pass= */ 1, /* tombstonesRemovedBelow= */ 0, offset));
   }
 }

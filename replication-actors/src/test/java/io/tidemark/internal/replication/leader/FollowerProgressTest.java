@@ -16,7 +16,8 @@ class FollowerProgressTest {
   private static final long FETCHED_AT = 2_000 * MS;
   private static final long TIMEOUT = 500 * MS;
 
-  private final FollowerProgress progress = FollowerProgress.initial(TRACKED_SINCE, /* inSync= */ false);
+  private final FollowerProgress progress =
+      FollowerProgress.initial(TRACKED_SINCE, /* inSync= */ false);
 
   @Test
   void the_lag_counts_from_the_last_fetch_at_the_log_end_of_the_leader() {
@@ -60,6 +61,9 @@ class FollowerProgressTest {
     progress.recordFetch(LEADER_END, BROKER_EPOCH, LEADER_END, FETCHED_AT);
     progress.recordFetch(LEADER_END, BROKER_EPOCH, LEADER_END + 1, now - sinceFetchMs * MS);
 
-    assertThat(progress.describe(FOLLOWER, now)).isEqualTo(new QuorumDescription.Replica(FOLLOWER, directory, LEADER_END, sinceFetchMs, sinceCaughtUpMs));
+    assertThat(progress.describe(FOLLOWER, now))
+        .isEqualTo(
+            new QuorumDescription.Replica(
+                FOLLOWER, directory, LEADER_END, sinceFetchMs, sinceCaughtUpMs));
   }
 }

@@ -6,14 +6,14 @@ import static io.tidemark.internal.replication.ReplicaScenario.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
-import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
-import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.replication.LogWriter;
@@ -25,8 +25,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Runs a single {@link LeaderCore}, while the test plays its follower, its commit rule and its clock.
- * The log begins with two uncommitted batches of the leader's own epoch.
+ * Runs a single {@link LeaderCore}, while the test plays its follower, its commit rule and its
+ * clock. The log begins with two uncommitted batches of the leader's own epoch.
  */
 final class LeaderCoreFixture {
   static final int LEADER = 1;
@@ -49,7 +49,13 @@ final class LeaderCoreFixture {
   private ReplicaStep lastStep;
 
   LeaderCoreFixture() {
-    core = new LeaderCore(new CurrentLeader(LEADER, EPOCH), writer, (endOffset, followers, nowNanos) -> committedOffset, new Policy(), /* highWatermark= */ 0);
+    core =
+        new LeaderCore(
+            new CurrentLeader(LEADER, EPOCH),
+            writer,
+            (endOffset, followers, nowNanos) -> committedOffset,
+            new Policy(),
+            /* highWatermark= */ 0);
     persist(new LeaderEpochStarted(EPOCH, /* startOffset= */ 0));
     core.markEpochStarted();
     persist(batchUpTo(FIRST_BATCH_END));
@@ -58,8 +64,16 @@ final class LeaderCoreFixture {
 
   /** Returns the fetch of a follower that knows of no committed record. */
   static FetchRequest followerFetch(long offset) {
-    var follower = new Fetcher.Follower(FOLLOWER, /* brokerEpoch= */ 1, /* directoryId= */ null, offset, /* logStartOffset= */ 0, /* highWatermark= */ 0);
-    return FetchRequest.of(follower, PARTITION, EPOCH, offset, MAX_WAIT_MS, MAX_BYTES).withLastFetchedEpoch(EPOCH);
+    var follower =
+        new Fetcher.Follower(
+            FOLLOWER,
+            /* brokerEpoch= */ 1,
+            /* directoryId= */ null,
+            offset,
+            /* logStartOffset= */ 0,
+            /* highWatermark= */ 0);
+    return FetchRequest.of(follower, PARTITION, EPOCH, offset, MAX_WAIT_MS, MAX_BYTES)
+        .withLastFetchedEpoch(EPOCH);
   }
 
   static FetchRequest consumerFetch(long offset) {
@@ -139,7 +153,8 @@ final class LeaderCoreFixture {
 
   private LogEvent batchUpTo(long endOffset) {
     long baseOffset = writer.log().endOffset();
-    return new BatchesAppended(numberedBatch(EPOCH, baseOffset, (int) (endOffset - baseOffset)), core.highWatermark());
+    return new BatchesAppended(
+        numberedBatch(EPOCH, baseOffset, (int) (endOffset - baseOffset)), core.highWatermark());
   }
 
   private final class Policy implements FetchPolicy {
@@ -159,7 +174,8 @@ final class LeaderCoreFixture {
     }
 
     @Override
-    public int preferredReadReplica(String rack, long fetchOffset, Map<Integer, FollowerProgress> followers) {
+    public int preferredReadReplica(
+        String rack, long fetchOffset, Map<Integer, FollowerProgress> followers) {
       return preferredReplica;
     }
 

@@ -14,26 +14,24 @@ import static io.tidemark.internal.replication.leader.LeaderCoreFixture.consumer
 import static io.tidemark.internal.replication.leader.LeaderCoreFixture.followerFetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
-import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.replica.ScenarioBatches;
-import io.tidemark.internal.replication.ReplicaEffect.ReadAndRespond;
 import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaEffect.ReadAndRespond;
 import io.tidemark.internal.replication.throttle.TokenBucket;
-import java.nio.ByteBuffer;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Tests which requests a leader rejects, and which records it serves to followers and consumers. */
+/**
+ * Tests which requests a leader rejects, and which records it serves to followers and consumers.
+ */
 class LeaderCoreTest {
   private static final int OLD_EPOCH = EPOCH - 1;
 
@@ -41,7 +39,14 @@ class LeaderCoreTest {
 
   @Test
   void a_follower_fetch_from_an_older_leader_epoch_is_fenced_and_acknowledges_nothing() {
-    var outdated = FetchRequest.of(followerFetch(LOG_END).fetcher(), PARTITION, OLD_EPOCH, LOG_END, MAX_WAIT_MS, MAX_BYTES);
+    var outdated =
+        FetchRequest.of(
+            followerFetch(LOG_END).fetcher(),
+            PARTITION,
+            OLD_EPOCH,
+            LOG_END,
+            MAX_WAIT_MS,
+            MAX_BYTES);
 
     assertThat(leader.replicate(outdated)).isFalse();
     assertThat(leader.response().error()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
@@ -76,20 +81,23 @@ class LeaderCoreTest {
 
   @Test
   void a_request_for_epoch_offsets_from_an_older_leader_epoch_is_fenced() {
-    leader.core.handleOffsetsForLeaderEpoch(TOKEN, new OffsetsForLeaderEpochRequest(PARTITION, OLD_EPOCH, OLD_EPOCH), leader.step());
+    leader.core.handleOffsetsForLeaderEpoch(
+        TOKEN, new OffsetsForLeaderEpochRequest(PARTITION, OLD_EPOCH, OLD_EPOCH), leader.step());
 
     assertThat(leader.response().error()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
   }
 
   @Test
   void a_request_for_producer_ids_from_an_older_leader_epoch_is_fenced() {
-    leader.core.handleFetchProducerIds(TOKEN, new FetchProducerIdsRequest(PARTITION, OLD_EPOCH), leader.step());
+    leader.core.handleFetchProducerIds(
+        TOKEN, new FetchProducerIdsRequest(PARTITION, OLD_EPOCH), leader.step());
 
     assertThat(leader.response().error()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
   }
 
   @Test
-  void a_follower_gets_the_local_start_offset_instead_of_records_that_are_only_in_the_object_store() {
+  void
+      a_follower_gets_the_local_start_offset_instead_of_records_that_are_only_in_the_object_store() {
     leader.commitUpTo(LOG_END);
     leader.persist(new LogEvent.LocalStartAdvanced(FIRST_BATCH_END));
 
@@ -119,18 +127,25 @@ class LeaderCoreTest {
   }
 
   @Test
-  void an_expired_consumer_fetch_at_the_high_watermark_gets_an_empty_response_without_a_disk_read() {
+  void
+      an_expired_consumer_fetch_at_the_high_watermark_gets_an_empty_response_without_a_disk_read() {
     leader.commitUpTo(FIRST_BATCH_END);
     leader.consume(consumerFetch(FIRST_BATCH_END));
 
     leader.advanceMs(MAX_WAIT_MS);
 
-    assertThat(leader.effects()).containsExactly(new ReplicaEffect.Respond(TOKEN, FetchResponse.of(FIRST_BATCH_END, /* logStartOffset= */ 0, LEADER, EPOCH)));
+    assertThat(leader.effects())
+        .containsExactly(
+            new ReplicaEffect.Respond(
+                TOKEN, FetchResponse.of(FIRST_BATCH_END, /* logStartOffset= */ 0, LEADER, EPOCH)));
   }
 
   @Test
   void only_a_read_committed_consumer_stops_at_an_open_transaction() {
-    leader.persist(new BatchesAppended(ScenarioBatches.transactionalRecord(/* producerId= */ 1, EPOCH, LOG_END), /* highWatermark= */ 0));
+    leader.persist(
+        new BatchesAppended(
+            ScenarioBatches.transactionalRecord(/* producerId= */ 1, EPOCH, LOG_END),
+            /* highWatermark= */ 0));
     leader.commitUpTo(LOG_END + 1);
 
     assertThat(readLimit(IsolationLevel.READ_COMMITTED)).isEqualTo(LOG_END);
@@ -162,7 +177,8 @@ class LeaderCoreTest {
     leader.throttleFollower(exhausted);
 
     leader.replicate(followerFetch(FIRST_BATCH_END));
-    assertThat(leader.core.nextDeadline(leader.now())).isEqualTo(exhausted.availableAtNanos(leader.now()));
+    assertThat(leader.core.nextDeadline(leader.now()))
+        .isEqualTo(exhausted.availableAtNanos(leader.now()));
 
     leader.replicate(followerFetch(LOG_END));
     assertThat(leader.core.nextDeadline(leader.now())).isEqualTo(leader.now() + MAX_WAIT_MS * MS);
@@ -175,13 +191,14 @@ class LeaderCoreTest {
 
     leader.advanceMs(MAX_WAIT_MS);
 
-    assertThat(leader.core.followers().get(FOLLOWER).nextWakeUpNanos(delayNanos)).isEqualTo(leader.now() + delayNanos);
+    assertThat(leader.core.followers().get(FOLLOWER).nextWakeUpNanos(delayNanos))
+        .isEqualTo(leader.now() + delayNanos);
   }
 
   private long readLimit(IsolationLevel isolation) {
-    leader.consume(consumerFetch(/* offset= */ 0).withFetcher(new Fetcher.Consumer(/* rack= */ "", isolation)));
+    leader.consume(
+        consumerFetch(/* offset= */ 0)
+            .withFetcher(new Fetcher.Consumer(/* rack= */ "", isolation)));
     return leader.effect(ReadAndRespond.class).limitOffset();
   }
-
-  
 }

@@ -10,8 +10,8 @@ import static io.tidemark.internal.replication.leader.LeaderCoreFixture.TOKEN;
 import static io.tidemark.internal.replication.leader.LeaderCoreFixture.followerFetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidemark.internal.replication.ReplicaEffect.ReadAndRespond;
 import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.replication.ReplicaEffect.ReadAndRespond;
 import io.tidemark.internal.replication.ReplicaSettings;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -39,7 +39,8 @@ class LeaderPushTest {
     leader.replicate(followerFetch(FIRST_BATCH_END));
 
     assertThat(leader.effect(ReadAndRespond.class).limitOffset()).isEqualTo(LOG_END);
-    assertThat(leader.effect(ReplicaEffect.Push.class).response().records()).isEqualTo(numberedBatch(EPOCH, LOG_END, /* count= */ 1));
+    assertThat(leader.effect(ReplicaEffect.Push.class).response().records())
+        .isEqualTo(numberedBatch(EPOCH, LOG_END, /* count= */ 1));
   }
 
   @Test
@@ -56,7 +57,8 @@ class LeaderPushTest {
   void the_same_high_watermark_is_pushed_only_once() {
     leader.replicate(followerFetch(FIRST_BATCH_END));
     commitAndPush(FIRST_BATCH_END);
-    assertThat(leader.effect(ReplicaEffect.Push.class).response().highWatermark()).isEqualTo(FIRST_BATCH_END);
+    assertThat(leader.effect(ReplicaEffect.Push.class).response().highWatermark())
+        .isEqualTo(FIRST_BATCH_END);
 
     leader.core.pushHighWatermark(leader.step());
 
@@ -71,7 +73,8 @@ class LeaderPushTest {
     leader.replicate(followerFetch(LOG_END));
     leader.commitUpTo(LOG_END);
 
-    assertThat(leader.core.nextDeadline(leader.now())).isEqualTo(leader.now() + ReplicaSettings.HIGH_WATERMARK_INTERVAL_NANOS);
+    assertThat(leader.core.nextDeadline(leader.now()))
+        .isEqualTo(leader.now() + ReplicaSettings.HIGH_WATERMARK_INTERVAL_NANOS);
   }
 
   @Test
@@ -96,7 +99,8 @@ class LeaderPushTest {
     commitAndPush(LOG_END);
 
     assertThat(leader.fetchResponse().highWatermark()).isEqualTo(LOG_END);
-    assertThat(leader.core.followers().get(FOLLOWER).nextWakeUpNanos(delayNanos)).isEqualTo(leader.now() + delayNanos);
+    assertThat(leader.core.followers().get(FOLLOWER).nextWakeUpNanos(delayNanos))
+        .isEqualTo(leader.now() + delayNanos);
   }
 
   private void commitAndPush(long offset) {

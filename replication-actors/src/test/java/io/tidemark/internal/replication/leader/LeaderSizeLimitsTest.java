@@ -46,10 +46,12 @@ class LeaderSizeLimitsTest {
     ReplicaStep step = leader.step();
 
     for (long token = 1; token <= DelayedFetches.MAX_CONSUMERS + 1; token++) {
-      leader.core.handleConsumerFetch(token, consumerFetch(LOG_END), Fetcher.Consumer.DEFAULT, step);
+      leader.core.handleConsumerFetch(
+          token, consumerFetch(LOG_END), Fetcher.Consumer.DEFAULT, step);
     }
 
-    assertThat(leader.effect(ReplicaEffect.Respond.class).token()).isEqualTo(DelayedFetches.MAX_CONSUMERS + 1);
+    assertThat(leader.effect(ReplicaEffect.Respond.class).token())
+        .isEqualTo(DelayedFetches.MAX_CONSUMERS + 1);
   }
 
   @Test

@@ -67,6 +67,7 @@ class PushWindowTest {
 
   private void fetch(long offset, boolean acceptsPushes) {
     FetchRequest request = followerFetch(offset);
-    window.recordFetch(request, (Fetcher.Follower) request.fetcher(), acceptsPushes, caughtUpTimes::add);
+    window.recordFetch(
+        request, (Fetcher.Follower) request.fetcher(), acceptsPushes, caughtUpTimes::add);
   }
 }

@@ -5,8 +5,8 @@ import static io.tidemark.internal.replication.ReplicaScenario.MS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaStep;
@@ -18,7 +18,9 @@ class SlowLeaderDiskTimingTest {
   private static final LogEvent CHECKPOINT = new LogEvent.HighWatermarkCheckpointed(0);
   private static final int APPEND_END = 1;
 
-  private final LogEvent append = new BatchesAppended(numberedBatch(/* epoch= */ 0, /* baseOffset= */ 0, APPEND_END), /* highWatermark= */ 0);
+  private final LogEvent append =
+      new BatchesAppended(
+          numberedBatch(/* epoch= */ 0, /* baseOffset= */ 0, APPEND_END), /* highWatermark= */ 0);
   private final LogWriter writer = new LogWriter(LogState.EMPTY);
   private final SlowLeaderDiskDetector detector = new SlowLeaderDiskDetector(writer, MIN_DELAY);
   private long now = 1_000 * MS;
