@@ -63,7 +63,9 @@ class QuorumFollowerTest {
     assertThat(member.effects(Fatal.class)).hasSize(1);
     assertEquals(COMMITTED, member.disk.state().endOffset());
     assertEquals(NEVER, member.core.nextDeadline(0));
+    assertThat(member.advanceMs(10_000).effects(QuorumEffect.class)).isEmpty();
     assertThat(member.handle(announcementBy(2, EPOCH + 1)).effects(QuorumEffect.class)).isEmpty();
+    assertEquals(EPOCH, member.core.epoch());
   }
 
   @Test

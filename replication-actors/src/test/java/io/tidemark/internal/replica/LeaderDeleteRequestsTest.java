@@ -76,6 +76,8 @@ class LeaderDeleteRequestsTest {
     queueDeletionBehindAppend();
 
     scenario.electAlone(FOLLOWER, EPOCH + 1);
+    // Fetching from the new leader could restore deleted records, and so hide the deletion.
+    scenario.isolate(LEADER);
     scenario.runUntilIdle();
 
     assertThat(leader.startOffset()).isZero();
