@@ -153,7 +153,7 @@ final class InstanceOffsets {
     if (query.isEmpty() || !query.get().isBySlices()) {
       return CompletableFuture.completedFuture(extractOffset(List.of(instance), query));
     }
-    return Stages.mapAsync(query.get().partitions(), it -> read(idOfPartition(query.get(), it)))
+    return Stages.traverse(query.get().partitions(), it -> read(idOfPartition(query.get(), it)))
         .thenApply(partitions -> extractOffset(partitions, query));
   }
 
@@ -169,7 +169,7 @@ final class InstanceOffsets {
                   && instance.source() instanceof Query query
                   && query.isBySlices()
                   && !(provider.original() instanceof BySlicesSourceProvider)) {
-                return Stages.mapAsync(idsOfAllPartitions(query), this::read)
+                return Stages.traverse(idsOfAllPartitions(query), this::read)
                     .thenApply(
                         all -> Optional.of(offsetAtPositionsOf(all, widenToAllSlices(query))));
               }
@@ -226,7 +226,7 @@ final class InstanceOffsets {
     }
     // Check the whole range first, so that an offset of too few slices changes no partition.
     offsetUpdate(offset, query);
-    return Stages.mapAsync(
+    return Stages.traverse(
         query.partitions(),
         partition -> {
           UnaryOperator<ProjectionRecord> change =

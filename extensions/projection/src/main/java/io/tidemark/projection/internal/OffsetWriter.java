@@ -240,7 +240,7 @@ final class OffsetWriter implements QueryObserver {
     return offsets
         .store
         .call(store -> store.register(allPartitionIds))
-        .thenCompose(done -> Stages.mapAsync(ownPartitionIds, id -> takeOverPartition(id, start)))
+        .thenCompose(done -> Stages.traverse(ownPartitionIds, id -> takeOverPartition(id, start)))
         .thenCompose(records -> write(offsets.id, instance).thenApply(written -> records));
   }
 
@@ -316,7 +316,7 @@ final class OffsetWriter implements QueryObserver {
     List<Position> reached = offsets.codec.positionsOf(offset, requireStartedQuery());
     List<StoredProjection> records =
         ownedRecords.values().stream().filter(it -> it.trackedQuery().isPresent()).toList();
-    return Stages.mapAsync(records, record -> advanceRecord(record, reached, isAfterElement))
+    return Stages.traverse(records, record -> advanceRecord(record, reached, isAfterElement))
         .thenApply(written -> null);
   }
 
@@ -365,7 +365,7 @@ final class OffsetWriter implements QueryObserver {
             .filter(it -> !it.id().equals(offsets.id) && it.trackedQuery().isPresent())
             .map(StoredProjection::id)
             .toList();
-    return Stages.mapAsync(partitions, id -> write(id, ProjectionRecord.NEW))
+    return Stages.traverse(partitions, id -> write(id, ProjectionRecord.NEW))
         .thenCompose(written -> write(offsets.id, record))
         .thenApply(written -> null);
   }

@@ -54,7 +54,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
       String persistenceId, List<StoredProjection> projections) {
     List<StoredProjection> readers =
         projections.stream().filter(it -> mayRead(it, persistenceId)).toList();
-    return Stages.mapAsync(
+    return Stages.traverse(
             readers,
             reader ->
                 isBehindOnEntity(reader, persistenceId)
@@ -106,7 +106,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
     Predicate<ScannedRecord> isWanted =
         entry -> persistenceIds.test(entry.id().persistenceId()) && !entry.isPurge();
     // A projection whose offset is not in the log's history cannot have processed anything new.
-    return Stages.mapAsync(
+    return Stages.traverse(
             query.partitions(),
             partition ->
                 scanToFirstEvent(
@@ -124,7 +124,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
    */
   public CompletionStage<Lag> lagOf(StoredProjection projection) {
     List<Integer> partitions = queryOf(projection).map(Query::partitions).orElse(List.of());
-    return Stages.mapAsync(partitions, partition -> lagInPartition(projection, partition))
+    return Stages.traverse(partitions, partition -> lagInPartition(projection, partition))
         .thenApply(lags -> lags.stream().reduce(Lag.NONE, Lag::plus));
   }
 

@@ -67,7 +67,7 @@ public final class ProjectionStore {
 
   /** Reads the records of all projections. */
   public CompletionStage<List<StoredProjection>> list() {
-    return readDirectory().thenCompose(ids -> Stages.mapAsync(ids, this::read));
+    return readDirectory().thenCompose(ids -> Stages.traverse(ids, this::read));
   }
 
   /**
@@ -128,7 +128,7 @@ public final class ProjectionStore {
         .thenApply(ids -> ids.stream().filter(id -> id.name().equals(name)).toList())
         .thenCompose(
             ids ->
-                Stages.mapAsync(ids, this::delete)
+                Stages.traverse(ids, this::delete)
                     .thenCompose(
                         done -> updateDirectory(directory -> ids.forEach(directory::remove))));
   }

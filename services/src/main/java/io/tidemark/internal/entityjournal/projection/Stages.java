@@ -19,7 +19,7 @@ public final class Stages {
    * operations run at a time. After a failure, the stage waits for the running operations, and
    * starts no others.
    */
-  public static <T, R> CompletionStage<List<R>> mapAsync(
+  public static <T, R> CompletionStage<List<R>> traverse(
       List<T> elements, Function<T, CompletionStage<R>> operation) {
     List<R> results = new ArrayList<>();
     CompletionStage<Void> previous = CompletableFuture.completedFuture(null);

@@ -71,7 +71,7 @@ final class ProjectionLagProbe {
         cluster.image().topicsByName().keySet().stream()
             .flatMap(topic -> node.journals().find(topic).stream())
             .toList();
-    return Stages.mapAsync(journals, journal -> new ProjectionStore(journal).list())
+    return Stages.traverse(journals, journal -> new ProjectionStore(journal).list())
         .thenCompose(
             lists -> {
               Map<String, List<StoredProjection>> byName =
@@ -80,7 +80,7 @@ final class ProjectionLagProbe {
                       .collect(
                           Collectors.groupingBy(
                               it -> it.id().name(), TreeMap::new, Collectors.toList()));
-              return Stages.mapAsync(List.copyOf(byName.values()), it -> summarize(it, cluster));
+              return Stages.traverse(List.copyOf(byName.values()), it -> summarize(it, cluster));
             })
         .exceptionally(
             unavailable -> lastSummaries.stream().map(ProjectionSummary::withUnknownLag).toList())
@@ -95,7 +95,7 @@ final class ProjectionLagProbe {
     var unknown =
         new ProjectionSummary(
             name, UNKNOWN, UNKNOWN, paused, /* failing= */ 0, /* failure= */ null);
-    return Stages.mapAsync(records, record -> lagOf(record, cluster))
+    return Stages.traverse(records, record -> lagOf(record, cluster))
         .thenApply(
             lags ->
                 lags.stream()
