@@ -1,6 +1,5 @@
 package io.tidemark.client;
 
-
 import akka.Done;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
