@@ -303,7 +303,7 @@ class TidemarkClientTest {
 
     long allowed = 1 + (System.nanoTime() - began) / SharedTopicLookups.SHARING_WINDOW_NANOS;
     assertThat((long) lookups.get())
-        .as(lookups + " look-ups, allowed: " + allowed)
+        .as(lookups + " lookups, allowed: " + allowed)
         .isLessThanOrEqualTo(allowed);
     readers.forEach(kit::stop);
   }

@@ -202,8 +202,7 @@ class GroupCoordinatorsTest {
 
     OffsetsFetched fetched = (OffsetsFetched) requestWithRetries(new FetchOffsets("billing"));
     assertEquals(offsets, fetched.offsets());
-    assertEquals(
-        ErrorCode.ILLEGAL_GENERATION, request(commit).error(), "from before the fail-over");
+    assertEquals(ErrorCode.ILLEGAL_GENERATION, request(commit).error(), "from before the failover");
   }
 
   @Test

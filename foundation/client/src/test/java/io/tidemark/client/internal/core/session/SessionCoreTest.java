@@ -88,7 +88,7 @@ class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
     for (; now < 10 * SECOND; now += SECOND / 50) {
       core.handleTimePassed(now);
     }
-    assertThat(lookups).as(lookups + " look-ups").isLessThan(50);
+    assertThat(lookups).as(lookups + " lookups").isLessThan(50);
 
     described(new UUID(1, 1));
     int rejected = 0;
