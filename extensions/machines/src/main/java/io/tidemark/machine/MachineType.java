@@ -277,8 +277,11 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Sets the version of this type's code, which is 1 by default. Raise it when you add a class of
-   * event, and use {@link Effects#version} to find out when all replicas can apply that event.
+   * Sets the version of this type's code, which is 1 by default. Raise it whenever you change an
+   * event handler or add a class of event. Tidemark cannot see that a handler has changed, so
+   * replicas that run different releases could otherwise compute different states.
+   *
+   * <p>Use {@link Effects#version} to find out when all replicas can apply a new class of event.
    *
    * @throws IllegalArgumentException if the version is less than 1, or less than that of a declared
    *     schema change
