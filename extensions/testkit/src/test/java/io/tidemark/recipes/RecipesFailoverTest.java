@@ -40,7 +40,10 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class RecipesFailoverTest {
   private static final List<Integer> NODES = List.of(1, 2, 3);
 
-  /** Akka never downs a node here, so only the lease can stop a singleton. */
+  /**
+   * Akka never downs a node here, so only the lease can stop a singleton. After a network
+   * partition, a node may need longer to leave than the 3 s that the test kit allows.
+   */
   @RegisterExtension
   private final TidemarkTestKit nodes =
       TidemarkTestKit.threeNodes()
@@ -49,6 +52,7 @@ class RecipesFailoverTest {
               """
               akka.cluster.singleton { use-lease = "tidemark.lease", lease-retry-interval = 200 ms }
               akka.cluster.split-brain-resolver.stable-after = 10 minutes
+              akka.coordinated-shutdown.phases.cluster-exiting.timeout = 30 s
               tidemark.lease { heartbeat-timeout = 5 s, heartbeat-interval = 500 ms }
               """);
 

@@ -38,8 +38,8 @@ import java.util.function.Supplier;
  * its replicas running until the other stopping nodes have stopped theirs.
  *
  * <p>Nodes learn about each other's shutdown from marker actors, which only exist and handle no
- * requests. A node that does not respond in time counts as running, which leaves Akka's usual order
- * in place.
+ * requests. A reachable node that does not respond in time counts as running, which leaves Akka's
+ * usual order in place.
  *
  * <p>Invariant: a node that keeps Akka's order waits for no other node, and any other node removes
  * its marker of running entities before it waits for the same marker on other nodes. Nodes
@@ -60,6 +60,9 @@ final class EntityShutdown {
    * closed its producers and locks.
    */
   private static final String RELYING_ON_OTHERS = "tidemark-relying-on-others";
+
+  /** The name of Akka's own actor that exists on each member, and so marks a node that is alive. */
+  private static final String CLUSTER_DAEMON = "cluster";
 
   /** The part of the phase's timeout that is left for the handover of the partitions. */
   private static final Duration HANDOVER_TIME = Duration.ofSeconds(3);
@@ -170,24 +173,39 @@ final class EntityShutdown {
     finished.completeOnTimeout(Done.done(), availableMillis, TimeUnit.MILLISECONDS);
     singletonStopDeadline.completeOnTimeout(
         Done.done(), availableMillis * 2 / 3, TimeUnit.MILLISECONDS);
-    List<Member> others = otherReachableMembers();
-    findNodesWithMarker(STOPPING, others.stream().map(Member::address).toList())
-        .thenCompose(stoppingNodes -> stopEntitiesIfNeeded(others, stoppingNodes))
+    findOtherLiveMembers()
+        .thenCompose(
+            others ->
+                findNodesWithMarker(STOPPING, addressesOf(others))
+                    .thenCompose(stoppingNodes -> stopEntitiesIfNeeded(others, stoppingNodes)))
         .whenComplete((done, failure) -> finished.complete(Done.done()));
     return finished;
   }
 
-  private List<Member> otherReachableMembers() {
+  /**
+   * Returns the other members that are alive. Akka still lists a member as unreachable for a while
+   * after a network fault has ended, so such a member counts if it responds. Otherwise, this node
+   * would stop its singletons without handing them over.
+   */
+  private CompletionStage<List<Member>> findOtherLiveMembers() {
     ClusterEvent.CurrentClusterState state = cluster.state();
     List<Member> others = new ArrayList<>();
     for (Member member : state.getMembers()) {
-      if (!GONE.contains(member.status())
-          && !state.getUnreachable().contains(member)
-          && !member.address().equals(cluster.selfAddress())) {
+      if (!GONE.contains(member.status()) && !member.address().equals(cluster.selfAddress())) {
         others.add(member);
       }
     }
-    return others;
+    List<Member> unreachable = others.stream().filter(state.getUnreachable()::contains).toList();
+    return findNodesWithMarker(CLUSTER_DAEMON, addressesOf(unreachable))
+        .thenApply(
+            responding ->
+                others.stream()
+                    .filter(it -> !unreachable.contains(it) || responding.contains(it.address()))
+                    .toList());
+  }
+
+  private static List<Address> addressesOf(List<Member> members) {
+    return members.stream().map(Member::address).toList();
   }
 
   /**
