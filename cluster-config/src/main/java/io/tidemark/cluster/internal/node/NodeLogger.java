@@ -110,6 +110,10 @@ public final class NodeLogger extends Slf4jLogger {
       // Akka logs this warning whenever its stream to a peer stops, which is normal at shutdown.
       return message.endsWith(" pending system messages.") && isShuttingDown();
     }
+    if (message.startsWith("unhandled event OldestChanged(")) {
+      // The request to hand a singleton over can overtake the news that this node is leaving.
+      return message.endsWith(" in state HandingOver") && isShuttingDown();
+    }
     if (message.contains(" Cluster not in use ") || message.startsWith("Flush timeout, ")) {
       return true;
     }

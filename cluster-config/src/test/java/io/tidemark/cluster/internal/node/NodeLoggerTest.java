@@ -103,4 +103,17 @@ class NodeLoggerTest {
 
     awaitLines(unconfirmed, quarantine + "overflow");
   }
+
+  @Test
+  void a_membership_event_that_a_singleton_handover_has_overtaken_is_suppressed_during_shutdown() {
+    String overtaken = "unhandled event OldestChanged(None) in state HandingOver";
+    log.warning(overtaken);
+    awaitLines(overtaken);
+
+    CoordinatedShutdown.get(system).runAll(CoordinatedShutdown.jvmExitReason());
+    log.warning(overtaken);
+    log.warning("another warning");
+
+    awaitLines(overtaken, "another warning");
+  }
 }
