@@ -194,8 +194,9 @@ public final class MigrationCommand {
               .formatted(optionValues("--tag="));
     }
     return summary
-        + "Projections that have handled all their events: %s. Any other one may lack some."
-            .formatted(result.projections());
+        + "Projections that have handled all their events: %s. Any other one may lack some.%n"
+            .formatted(result.projections())
+        + "A listed projection skips the copied events. To rebuild its read model, give it a new name.";
   }
 
   /**
