@@ -132,7 +132,7 @@ final class StatusFormatter {
 
   private static String formatLastBackup(ClusterStatusReport.@Nullable LastBackup backup) {
     if (backup == null) {
-      return "Backups are off; 'node --backup URL' enables them";
+      return "Backups are off; tidemark.backup.url or 'node --backup URL' enables them";
     }
     String age = QuantityFormatter.duration(backup.ageMs());
     if (backup.lastCompleteMs() == 0) {
