@@ -37,7 +37,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -154,16 +153,22 @@ class ShutdownOrderTest {
     kit.createTopic("farewells", 3);
     IntStream.rangeClosed(1, count).forEach(id -> applications.put(id, new Application(id)));
     applications.values().forEach(Application::start);
-    AtomicInteger entities = new AtomicInteger();
-    await()
-        .atMost(Duration.ofSeconds(60))
-        .until(
-            () -> {
-              String id = "entity-" + entities.getAndIncrement();
-              ClusterSharding.get(kit.node(1)).entityRefFor(KEY, id).tell("start");
-              return isRunning("./singleton")
-                  && applications.keySet().stream().allMatch(it -> isRunning(it + "/entity-.*"));
-            });
+    awaitRunning("./singleton");
+    // Wait for each entity. If a shard region still buffered a message when all nodes stop, Akka
+    // would look for another node for it until the phase times out.
+    for (int entity = 0; !hasEntitiesOnAllNodes(); entity++) {
+      assertThat(entity).as("the entities that it takes to use all nodes").isLessThan(1_000);
+      ClusterSharding.get(kit.node(1)).entityRefFor(KEY, "entity-" + entity).tell("start");
+      awaitRunning("./entity-" + entity);
+    }
+  }
+
+  private boolean hasEntitiesOnAllNodes() {
+    return applications.keySet().stream().allMatch(it -> isRunning(it + "/entity-.*"));
+  }
+
+  private void awaitRunning(String pattern) {
+    await().atMost(Duration.ofSeconds(60)).until(() -> isRunning(pattern));
   }
 
   private boolean isRunning(String pattern) {
