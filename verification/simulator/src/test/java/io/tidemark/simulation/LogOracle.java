@@ -79,9 +79,11 @@ final class LogOracle {
       committed.clear();
     }
     end = Math.max(start, Math.min(end, common));
-    while (!committed.isEmpty() && committed.get(committed.size() - 1).end() > end) {
-      committed.remove(committed.size() - 1);
-    }
+    // A log can start in the middle of a batch. If that batch is not shared, it also replaces the
+    // batches that it overlaps below the start offset.
+    SimulatedBatch firstDiverging = log.batchContaining(end);
+    long keptEnd = firstDiverging == null ? end : firstDiverging.base();
+    committed.removeIf(batch -> batch.end() > keptEnd);
     lastBatchByProducer.clear();
     onRestart.run();
     deletedTo = Math.max(start, Math.min(deletedTo, end));
