@@ -4,6 +4,7 @@ import static io.tidemark.internal.quorum.LoneMember.VOTERS;
 import static io.tidemark.internal.quorum.LoneMember.fetchBy;
 import static io.tidemark.internal.quorum.QuorumFixtures.TOKEN;
 import static io.tidemark.internal.quorum.QuorumFixtures.activeLeader;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -55,5 +56,16 @@ class VoterChangeTimingTest {
     LoneMember leader = activeLeader().handle(REMOVE_VOTER_3);
 
     assertEquals(ErrorCode.NOT_CONTROLLER, errorOf(leader.handle(new ResignRequested())));
+  }
+
+  @Test
+  void a_fetch_from_before_a_pause_of_the_leader_does_not_prove_that_a_voter_is_alive() {
+    LoneMember leader = activeLeader();
+    leader.core.handleProcessPause(SECONDS.toNanos(2));
+
+    leader.advanceMs(2_000).handle(REMOVE_VOTER_3);
+
+    assertEquals(VOTERS, leader.core.voters());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(leader));
   }
 }

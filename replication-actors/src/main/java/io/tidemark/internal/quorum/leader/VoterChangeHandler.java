@@ -139,7 +139,7 @@ final class VoterChangeHandler {
     List<Voter> silent =
         newVoters.stream()
             .filter(voters.without(core.self())::contains)
-            .filter(voter -> liveness.isSilent(voter.id(), nowNanos))
+            .filter(voter -> !liveness.isKnownToBeAlive(voter.id(), nowNanos))
             .toList();
     int needed = new VoterSet(newVoters).majority();
     if (newVoters.size() - silent.size() >= needed) {

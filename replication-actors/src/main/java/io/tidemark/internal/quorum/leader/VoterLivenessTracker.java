@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks when each voter last fetched from the controller quorum's leader. A leader on the minority
@@ -21,7 +22,11 @@ public final class VoterLivenessTracker {
   private final int self;
   private final QuorumSettings settings;
   private long electedAtNanos;
+
+  /** When each voter last fetched, shifted by the pauses of the leader's process since then. */
   private final Map<Integer, Long> lastFetchNanos = new HashMap<>();
+
+  private final Map<Integer, Long> unshiftedFetchNanos = new HashMap<>();
   private final Set<Integer> suspected = new HashSet<>();
 
   public VoterLivenessTracker(int self, QuorumSettings settings, long electedAtNanos) {
@@ -32,6 +37,7 @@ public final class VoterLivenessTracker {
 
   void recordFetch(int voter, long nowNanos) {
     lastFetchNanos.put(voter, nowNanos);
+    unshiftedFetchNanos.put(voter, nowNanos);
     suspected.remove(voter);
   }
 
@@ -57,7 +63,18 @@ public final class VoterLivenessTracker {
    * A live voter fetches within a third of the fetch timeout, even when idle.
    */
   public boolean isSilent(int voter, long nowNanos) {
-    Long fetchNanos = lastFetchNanos.get(voter);
+    return isSilentSince(lastFetchNanos.get(voter), voter, nowNanos);
+  }
+
+  /**
+   * Returns whether a recent fetch proves that a voter is alive. Unlike {@link #isSilent}, this
+   * method counts the leader's own pauses, because the voter may have died during one.
+   */
+  boolean isKnownToBeAlive(int voter, long nowNanos) {
+    return !isSilentSince(unshiftedFetchNanos.get(voter), voter, nowNanos);
+  }
+
+  private boolean isSilentSince(@Nullable Long fetchNanos, int voter, long nowNanos) {
     return fetchNanos == null
         || nowNanos - fetchNanos > settings.fetchTimeoutNanos() / 2
         || suspected.contains(voter);
