@@ -30,7 +30,8 @@ import java.util.concurrent.CompletionStage;
  * that these are still its last records.
  *
  * <p>Invariant: a purge that waits erases nothing that an outbox, or a projection whose offset
- * Tidemark stores, has yet to process, even if the entity is still writing.
+ * Tidemark stores, has yet to process, even if the entity is still writing. This covers only the
+ * readers whose progress Tidemark knows, so it excludes a reader that has never run.
  */
 final class EntityPurge {
   private static final Duration MIN_BACKOFF = Duration.ofMillis(50);

@@ -15,6 +15,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
@@ -111,6 +112,12 @@ class BrokerShardAllocationStrategyTest {
 
   @Test
   void rebalancing_never_moves_a_shard() {
+    joinCluster();
+    ActorRef emptyRegion = system.actorOf(Props.create(TestActors.EchoActor.class));
+    IndexedSeq<String> allShards =
+        CollectionConverters.asScala(List.of("1:a", "2:b", "3:c", "4:d")).toIndexedSeq();
+    regions = Map.of(region(), allShards, emptyRegion, Vector$.MODULE$.<String>empty());
+
     CompletionStage<Set<String>> moved =
         FutureConverters.asJava(
                 allocation.rebalance(
