@@ -38,11 +38,13 @@ class ProcessSettingsTest {
 
   private static final List<String> NODES_IN_THE_TEST_JVM =
       List.of(
+          // <!-- r2dbc --> The other edition usually leaves this test out.
+          "R2dbcApplicationTest.java",
+          // <!-- /r2dbc -->
           "BacklogTest.java",
           "ClientPortTest.java",
           "InProcessNodes.java",
-          "MistakenIdentityTest.java",
-          "R2dbcApplicationTest.java");
+          "MistakenIdentityTest.java");
 
   @Test
   void only_allowlisted_files_use_the_tuned_standalone_or_test_kit_configuration() {
