@@ -11,12 +11,14 @@ import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that an application cannot keep Artery from resolving host names. A node that cannot
  * reconnect to its peers misses its heartbeats, and is removed from the cluster.
  */
+@Tag("long")
 class DnsDispatcherTest {
   private static final String BLOCKING_DISPATCHER = "akka.actor.default-blocking-io-dispatcher";
   private static final Duration TIMEOUT = Duration.ofSeconds(30);

@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -58,6 +59,7 @@ class DefaultLocaleTest {
       Pattern.compile("%(\\d+\\$|<)?[-+,(.\\d]*[df]|%,?\\.\"");
 
   @Test
+  @Tag("long")
   void no_source_file_formats_a_number_in_the_default_locale() throws IOException {
     List<String> found = new ArrayList<>();
     List<Path> files = ProjectTree.allFiles(".java");

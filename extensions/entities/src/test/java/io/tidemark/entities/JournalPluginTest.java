@@ -118,6 +118,7 @@ class JournalPluginTest {
   }
 
   @Test
+  @Tag("long")
   void plugins_whose_configuration_is_copied_to_other_plugin_ids_share_the_same_data() {
     Notebook.of("copied").write("a").storeSnapshot("A").write("b");
     result(states("tidemark.entities").upsertObject("copied", 1, "state", ""));
@@ -164,6 +165,7 @@ class JournalPluginTest {
   }
 
   @Test
+  @Tag("long")
   void each_journal_name_has_its_own_data_and_adapters() {
     Notebook.of("both").write("a").storeSnapshot("A").write(1L);
     result(states("tidemark.entities").upsertObject("both", 1, "state", ""));
@@ -215,6 +217,7 @@ class JournalPluginTest {
   }
 
   @Test
+  @Tag("long")
   void a_snapshot_from_an_entity_instance_that_predates_a_purge_is_rejected() {
     Notebook old = Notebook.of("outlived").write("old");
     result(ReplicatedJournal.get(system).purge("outlived"));

@@ -314,6 +314,7 @@ class JournalQueriesTest {
   }
 
   @Test
+  @Tag("long")
   void
       a_purge_in_the_middle_of_an_atomic_write_hides_the_remaining_events_from_an_outbox_and_a_query_by_id() {
     Notebook.of("Cut|Aa").write("a", "b");
@@ -380,6 +381,7 @@ class JournalQueriesTest {
   }
 
   @Test
+  @Tag("long")
   void a_query_from_a_snapshot_fails_if_the_entity_is_purged_between_the_snapshot_and_the_events() {
     Notebook.of("Between|1").write("a").storeSnapshot("a").write("b");
     var query = queries.eventsByPersistenceIdStartingFromSnapshot("Between|1", 1, 9, it -> it);

@@ -58,6 +58,7 @@ class PurgeTest {
   }
 
   @Test
+  @Tag("long")
   void a_purge_right_after_the_first_start_of_an_outbox_waits_until_the_events_are_published() {
     Notebook.of("Fresh|1").write("closed");
     createOutbox("Fresh");

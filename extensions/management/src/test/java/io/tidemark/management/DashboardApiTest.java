@@ -412,6 +412,7 @@ class DashboardApiTest {
   }
 
   @Test
+  @Tag("long")
   void a_group_is_stalled_by_an_unread_record_but_not_by_an_unread_transaction_marker()
       throws Exception {
     var settings = ProducerSettings.create(node.client(), Serializer.string(), Serializer.string());

@@ -300,6 +300,7 @@ class ManagementTest {
   }
 
   @Test
+  @Tag("long")
   void a_failing_readiness_probe_returns_the_reason_without_logging_it_for_every_request()
       throws Exception {
     awaitStatus("ready", 200);

@@ -29,6 +29,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class TracingTest {
@@ -44,6 +45,7 @@ class TracingTest {
   private final ProducerRecord<String, String> order = new ProducerRecord<>("orders", "tea");
 
   @Test
+  @Tag("long")
   void the_trace_context_propagates_from_producer_to_consumer_in_a_record_header() {
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
       TidemarkClient client = Tidemark.get(kit.node(1)).client();

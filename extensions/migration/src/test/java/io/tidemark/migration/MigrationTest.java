@@ -144,6 +144,7 @@ class MigrationTest {
   }
 
   @Test
+  @Tag("long")
   void
       an_entity_whose_events_are_all_deleted_is_migrated_without_a_placeholder_event_and_can_continue() {
     old("Emptied|a").write(1, 2, 3).storeSnapshot("all").deleteEventsTo(3);

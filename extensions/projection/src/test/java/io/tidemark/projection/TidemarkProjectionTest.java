@@ -73,6 +73,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -269,6 +270,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
+  @Tag("long")
   void no_event_is_skipped_while_old_and_new_instances_overlap_in_a_rolling_deployment() {
     List<String> ids = idsInAllPartitions("Rolling");
     Set<String> handled = ConcurrentHashMap.newKeySet();
@@ -290,6 +292,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
+  @Tag("long")
   void sixteen_instances_run_their_handlers_at_the_same_time() {
     List<String> ids = idsInAllPartitions("Parallel");
     writeToAll(ids, "a");
@@ -542,6 +545,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
+  @Tag("long")
   void a_purge_waits_for_a_stopped_projection_that_began_with_a_finite_query() {
     ProjectionId id = ProjectionId.of("Backfilled", "0");
     SourceProvider<Offset, EventEnvelope<String>> current =
@@ -568,6 +572,7 @@ class TidemarkProjectionTest {
 
   @ParameterizedTest
   @CsvSource({"StartingBySlices", "StartingByTag"})
+  @Tag("long")
   void a_purge_waits_for_a_new_projection_whose_handler_has_not_started_yet(String name) {
     entity(name + "|1").write(new Tagged("closed", Set.of(name)));
     ProjectionId id = ProjectionId.of(name, "0");

@@ -29,6 +29,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
+@Tag("long")
 class ScheduledJobTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
@@ -37,7 +38,6 @@ class ScheduledJobTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  @Tag("long")
   void a_run_that_has_lost_its_lock_is_repeated(boolean hangs) throws Exception {
     CompletableFuture<Instant> secondRun = new CompletableFuture<>();
     ScheduledJob job =
@@ -78,7 +78,6 @@ class ScheduledJobTest {
   }
 
   @Test
-  @Tag("long")
   void a_shutdown_waits_for_the_unfinished_run_of_a_stopped_job() throws Exception {
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "worker");
     CompletableFuture<Done> work = new CompletableFuture<>();
@@ -114,7 +113,6 @@ class ScheduledJobTest {
   }
 
   @Test
-  @Tag("long")
   void a_failed_run_is_retried_and_listed_as_parked_until_it_is_discarded() throws Exception {
     AtomicInteger attempts = new AtomicInteger();
     CompletableFuture<Instant> nextRun = new CompletableFuture<>();
@@ -144,7 +142,6 @@ class ScheduledJobTest {
   }
 
   @Test
-  @Tag("long")
   void a_hung_run_is_shown_as_overdue_and_skipped_when_it_is_discarded() throws Exception {
     CompletableFuture<Instant> nextRun = new CompletableFuture<>();
     ScheduledJob job =
@@ -169,7 +166,6 @@ class ScheduledJobTest {
   }
 
   @Test
-  @Tag("long")
   void a_run_that_releases_its_lock_is_not_repeated() throws Exception {
     CompletableFuture<Instant> secondRun = new CompletableFuture<>();
     ScheduledJob job =

@@ -195,6 +195,7 @@ class BackupTest {
   }
 
   @Test
+  @Tag("long")
   void restoring_a_deleted_topic_includes_records_written_after_the_last_backup() {
     source.createTopic("mistake", 1);
     write(source, "mistake", "last");

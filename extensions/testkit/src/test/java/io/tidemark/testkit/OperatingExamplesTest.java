@@ -112,6 +112,7 @@ class OperatingExamplesTest {
   }
 
   @Test
+  @Tag("long")
   void a_node_without_a_usable_directory_does_not_start(@TempDir Path dir) throws Exception {
     Config settings = settings(Files.createFile(dir.resolve("a-file")));
 

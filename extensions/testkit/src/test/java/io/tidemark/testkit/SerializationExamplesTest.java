@@ -10,6 +10,7 @@ import io.tidemark.machine.ValueConverter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The examples of docs/how-to/serialization.md. */
@@ -68,6 +69,7 @@ class SerializationExamplesTest {
   }
 
   @Test
+  @Tag("long")
   void a_cache_in_a_converted_class_is_not_mistaken_for_a_modified_state() {
     MachineType<Rename, Name> type =
         MachineType.<Rename, Name>of("name", new Name(""))

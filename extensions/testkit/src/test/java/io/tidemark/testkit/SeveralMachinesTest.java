@@ -187,6 +187,7 @@ class SeveralMachinesTest {
   }
 
   @Test
+  @Tag("long")
   void each_message_and_call_result_is_applied_once_under_faults_and_with_a_periodic_timer() {
     kit.withExternalCalls(ExternalCalls.on(Loan.class, it -> completedFuture(7)))
         .withRule("sum", it -> it.states(ACCOUNT).values().stream().mapToInt(n -> n).sum() == 70)

@@ -48,6 +48,7 @@ class LateResponsesTest implements BrokerTransport {
   private final ClusterNodes nodes = new ClusterNodes(this, List.of("a:1", "b:1"));
 
   @Test
+  @Tag("long")
   void a_topic_description_that_arrives_after_the_request_was_retried_is_accepted()
       throws Exception {
     TestInbox<TopicDescribed> reader = TestInbox.create();
@@ -78,6 +79,7 @@ class LateResponsesTest implements BrokerTransport {
   }
 
   @Test
+  @Tag("long")
   void a_request_is_retried_beyond_its_timeout_while_the_cluster_is_restoring_a_backup()
       throws Exception {
     var restoring = TopicDescribed.failed(ErrorCode.RESTORING, "orders");

@@ -38,6 +38,7 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ProducerTest {
@@ -155,6 +156,7 @@ class ProducerTest {
   }
 
   @Test
+  @Tag("long")
   void a_producer_id_that_arrives_after_the_request_was_retried_is_accepted() throws Exception {
     broker.delaysProducerIds = true;
 
@@ -207,6 +209,7 @@ class ProducerTest {
   }
 
   @Test
+  @Tag("long")
   void callbacks_can_resend_rejected_records_until_the_buffer_has_room() throws Exception {
     broker.withholdResponses();
     Producer<String, String> producer = Producer.create(smallBufferSettings());

@@ -272,6 +272,7 @@ class TidemarkClientTest {
   }
 
   @Test
+  @Tag("long")
   void idle_readers_of_a_topic_share_their_metadata_lookups() throws Exception {
     AtomicInteger lookups = new AtomicInteger();
     ClusterNodes nodes = new ClusterNodes(countingTransport(lookups), List.of(broker.address()));
@@ -391,6 +392,7 @@ class TidemarkClientTest {
   }
 
   @Test
+  @Tag("long")
   void unresponsive_brokers_are_not_reported_as_a_missing_topic() {
     TidemarkClient lonely = impatientClientOf(UNREACHABLE_ADDRESS);
 

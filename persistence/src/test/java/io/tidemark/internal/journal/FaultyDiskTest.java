@@ -48,6 +48,7 @@ class FaultyDiskTest {
   }
 
   @Test
+  @Tag("long")
   void acknowledged_entries_survive_flush_errors_that_lose_unflushed_data() {
     run(errors(EnumSet.of(Op.FLUSH)));
   }

@@ -17,6 +17,7 @@ import java.util.stream.Stream;
 import org.apache.commons.io.file.PathUtils;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -86,6 +87,7 @@ class RemovedDirectoryTest {
   }
 
   @Test
+  @Tag("long")
   void a_replaced_directory_is_detected() throws IOException {
     ActorRef<Counter.Command> counter = counter("a");
     TestProbe<Long> probe = kit.createTestProbe();

@@ -277,6 +277,7 @@ class ActorTrapsTest {
   }
 
   @Test
+  @Tag("long")
   void a_follower_with_a_full_disk_still_adopts_the_log_start_offset_of_its_leader() {
     sendView(PEER, 0, SELF, PEER);
     respondTo(
@@ -299,6 +300,7 @@ class ActorTrapsTest {
   }
 
   @Test
+  @Tag("long")
   void a_follower_with_a_full_disk_appends_no_records_until_space_is_available() {
     sendView(PEER, 0, SELF, PEER);
     ReplicaMessage.Ask fetch = ownFetch();

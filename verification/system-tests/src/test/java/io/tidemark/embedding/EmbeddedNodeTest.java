@@ -273,6 +273,7 @@ class EmbeddedNodeTest {
   }
 
   @Test
+  @Tag("long")
   void an_actor_test_kit_starts_no_node() {
     ActorTestKit.create(config(singleNode())).shutdownTestKit();
 

@@ -36,6 +36,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Fuzzes the values inside commands, queries and messages, which share one codec. Each value must
  * be decoded or rejected at a cost that is linear in its size.
  */
+@Tag("long")
 class ValueCostTest {
   private static final long SEED = Long.getLong("tidemark.fuzz.seed", new Random().nextLong());
   private static final int ELEMENTS = 30_000;
@@ -129,7 +130,6 @@ class ValueCostTest {
   }
 
   @Test
-  @Tag("long")
   void
       java_records_with_colliding_hash_codes_are_rejected_as_keys_but_colliding_strings_are_decoded() {
     String seats =
@@ -202,7 +202,6 @@ class ValueCostTest {
   }
 
   @Test
-  @Tag("long")
   void
       decoding_cost_is_linear_for_every_collection_type_with_distinct_equal_or_hash_colliding_elements() {
     for (String type : CONTAINERS) {
@@ -220,7 +219,6 @@ class ValueCostTest {
   }
 
   @Test
-  @Tag("long")
   void decoding_cost_is_linear_for_randomly_nested_collections_with_colliding_hash_codes() {
     List<String> keyed =
         CONTAINERS.stream()
@@ -256,7 +254,6 @@ class ValueCostTest {
   }
 
   @Test
-  @Tag("long")
   void decoding_cost_is_linear_and_errors_are_short_for_every_scalar_type_with_huge_input() {
     String digits = "9".repeat(random.nextInt(200_000, 700_000));
     List<String> texts =

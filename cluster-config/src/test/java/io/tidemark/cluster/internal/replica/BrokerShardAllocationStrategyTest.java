@@ -72,6 +72,7 @@ class BrokerShardAllocationStrategyTest {
   }
 
   @Test
+  @Tag("long")
   void replicas_of_an_earlier_broker_incarnation_are_not_allocated() {
     joinCluster();
     image = withBroker(4, address);
@@ -80,6 +81,7 @@ class BrokerShardAllocationStrategyTest {
   }
 
   @Test
+  @Tag("long")
   void replicas_of_an_unregistered_broker_are_not_allocated() {
     joinCluster();
 
@@ -111,6 +113,7 @@ class BrokerShardAllocationStrategyTest {
   }
 
   @Test
+  @Tag("long")
   void rebalancing_never_moves_a_shard() {
     joinCluster();
     ActorRef emptyRegion = system.actorOf(Props.create(TestActors.EchoActor.class));

@@ -182,6 +182,7 @@ class AdminClientTest {
   }
 
   @Test
+  @Tag("long")
   void an_idle_consumer_fetches_at_most_twice_a_second() {
     KIT.createTopic("idle", 2);
     try (var consumer = Clients.consumer(PORT)) {

@@ -16,6 +16,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Random;
 import org.awaitility.Awaitility;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -102,6 +103,7 @@ class HostileClientTest {
   }
 
   @Test
+  @Tag("long")
   void length_prefixes_without_a_request_body_do_not_block_the_port() throws IOException {
     List<Socket> hoarders = new ArrayList<>();
     for (int i = 0; i < 13; i++) {

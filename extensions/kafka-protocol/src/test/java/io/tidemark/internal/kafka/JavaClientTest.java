@@ -132,6 +132,7 @@ class JavaClientTest {
   record Rename(String name) implements Command<String, String> {}
 
   @Test
+  @Tag("long")
   void a_kafka_consumer_reads_a_state_machines_event_as_json() {
     MachineType<Rename, String> ships =
         MachineType.<Rename, String>of("ship", "")
@@ -173,6 +174,7 @@ class JavaClientTest {
 
   @Test
   @SuppressWarnings("try")
+  @Tag("long")
   void a_consumer_reads_20_partitions_and_a_new_record_ends_its_long_poll_early() throws Exception {
     KIT.createTopic("many", 20);
     List<TopicPartition> partitions =

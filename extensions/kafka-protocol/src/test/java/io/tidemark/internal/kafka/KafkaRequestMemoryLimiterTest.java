@@ -20,6 +20,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
+@Tag("long")
 class KafkaRequestMemoryLimiterTest {
   private static final int PORT = FreePorts.find(1).get(0);
   private static final int MEMORY = 16 << 20;
@@ -50,7 +51,6 @@ class KafkaRequestMemoryLimiterTest {
   }
 
   @Test
-  @Tag("long")
   void requests_that_wait_for_memory_get_responses_in_order_and_release_the_memory()
       throws IOException {
     for (Socket socket : List.of(describeGroups(3_500, 2), describeGroups(3_500, 2))) {

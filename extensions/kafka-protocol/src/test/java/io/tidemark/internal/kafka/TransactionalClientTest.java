@@ -131,6 +131,7 @@ class TransactionalClientTest {
   }
 
   @Test
+  @Tag("long")
   void a_new_producer_with_the_same_transactional_id_fences_the_old_producer() throws Exception {
     try (var old = producer("twice");
         var consumer = consumer("fenced")) {

@@ -92,6 +92,7 @@ class ElasticThreadPoolTest {
   }
 
   @Test
+  @Tag("long")
   void many_queues_of_blocked_external_calls_starve_neither_callbacks_nor_other_calls()
       throws Exception {
     for (int i = 0; i < 10; i++) {

@@ -106,6 +106,7 @@ class FatalFailureMonitorTest {
   }
 
   @Test
+  @Tag("long")
   void an_actor_with_the_keep_restarting_policy_is_reported_but_never_fails_the_node() {
     failTimes(
         spawn(ActorFailurePolicy.KEEP_RESTARTING, worker), ActorFailurePolicy.MAX_RESTARTS + 1, 12);

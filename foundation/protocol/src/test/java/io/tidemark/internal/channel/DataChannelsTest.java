@@ -241,6 +241,7 @@ class DataChannelsTest {
   }
 
   @Test
+  @Tag("long")
   void a_port_now_used_by_another_node_is_not_mistaken_for_the_intended_node() {
     replica = request -> {};
 
@@ -267,6 +268,7 @@ class DataChannelsTest {
   }
 
   @Test
+  @Tag("long")
   void a_peer_with_another_protocol_is_disconnected_without_affecting_others() throws IOException {
     TestProbe<Reply> probe = requesting.createTestProbe();
     DataChannels channels = DataChannels.get(requesting.system());

@@ -122,6 +122,7 @@ class ReadOnlyStorageTest {
    * One damaged byte, or a file cut short: reported exactly when a start or a reader would fail.
    */
   @Test
+  @Tag("long")
   void the_offline_check_reports_the_same_damage_as_a_real_read() throws IOException {
     long seed = System.nanoTime();
     System.out.println("ReadOnlyStorageTest seed " + seed);

@@ -165,6 +165,7 @@ class IndexedBlockTest {
   }
 
   @Test
+  @Tag("long")
   void damage_to_an_index_that_is_in_use_loses_no_record() throws IOException {
     // A cached page would hide the damage.
     logs.limitIndexCache(0);

@@ -177,6 +177,7 @@ class PartitionLogTest {
   }
 
   @Test
+  @Tag("long")
   void
       a_compacted_log_deletes_its_replaced_events_and_survives_a_restart_during_the_next_compaction()
           throws IOException {
@@ -305,6 +306,7 @@ class PartitionLogTest {
 
   /** Akka would put all events into the actor's mailbox at once, whatever memory that takes. */
   @Test
+  @Tag("long")
   void
       without_a_snapshot_file_the_snapshot_store_replays_all_events_and_returns_the_resulting_state()
           throws IOException {
@@ -329,6 +331,7 @@ class PartitionLogTest {
   }
 
   @Test
+  @Tag("long")
   void a_log_with_all_its_events_recovers_without_its_damaged_snapshots_and_deletes_them()
       throws IOException {
     LogState written = inSystem(kit -> persistBatches(start(kit), 5));

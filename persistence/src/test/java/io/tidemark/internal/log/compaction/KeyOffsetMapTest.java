@@ -8,6 +8,7 @@ import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.UUID;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class KeyOffsetMapTest {
@@ -64,6 +65,7 @@ class KeyOffsetMapTest {
   }
 
   @Test
+  @Tag("long")
   void the_default_map_holds_a_million_keys_and_when_full_rejects_only_new_keys() {
     KeyOffsetMap keys = new KeyOffsetMap(CompactionSizes.DEFAULT.keyMapBytes(), Long.MAX_VALUE);
     ByteBuffer key = ByteBuffer.allocate(Integer.BYTES);

@@ -43,6 +43,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("long")
 class QuorumTransportTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final Duration EACH = Duration.ofMillis(2);
@@ -92,7 +93,6 @@ class QuorumTransportTest {
    * Artery compresses frequently used actor refs, even the ref of an actor that does not exist yet.
    */
   @Test
-  @Tag("long")
   void a_member_that_starts_after_messages_to_it_were_dead_lettered_receives_later_messages() {
     TestProbe<DeadLetter> lost = late.createDeadLetterProbe();
     TestProbe<Integer> epochs = late.createTestProbe();

@@ -123,6 +123,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
+  @Tag("long")
   void t07_truncating_an_unreplicated_abort_marker_reopens_the_transaction() {
     SimulatedNode old = scenario.leader();
     scenario.sim.network.isolate(old.id, 2_500 * MS);
@@ -344,6 +345,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
+  @Tag("long")
   void a_fetch_response_covers_a_bounded_number_of_aborted_transactions() {
     for (int i = 0; i < 70; i++) {
       producer = scenario.abort(producer);

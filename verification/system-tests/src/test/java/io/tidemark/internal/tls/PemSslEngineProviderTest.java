@@ -130,6 +130,7 @@ class PemSslEngineProviderTest {
   }
 
   @Test
+  @Tag("long")
   void a_renewed_certificate_is_not_used_until_its_ca_is_in_the_bundle() throws Exception {
     Issued old = root.issue("CN=node", PODS, KeyFormat.EC_SEC1);
     CertificateAuthority next = new CertificateAuthority();

@@ -22,6 +22,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.entities.Counters;
 import java.time.Duration;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -138,6 +139,7 @@ class HostChoicesTest {
   }
 
   @Test
+  @Tag("long")
   void a_member_with_the_failover_role_but_no_tidemark_node_terminates_when_another_member_joins() {
     start(Props.empty());
     ActorTestKit other = ActorTestKit.create(kit.system().name(), kit.system().settings().config());

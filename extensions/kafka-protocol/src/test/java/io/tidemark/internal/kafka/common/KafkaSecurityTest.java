@@ -269,6 +269,7 @@ class KafkaSecurityTest {
 
   /** Kafka's check of tokens allows for clocks that differ by 30 s. */
   @Test
+  @Tag("long")
   void a_connection_authenticated_with_a_just_expired_oauth_token_is_not_served() throws Exception {
     try (TlsWire wire = loggedIn(-2)) {
       assertFalse(isServed(wire));
