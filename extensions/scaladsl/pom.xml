@@ -72,6 +72,8 @@
             <jvmArg>-XX:+UseSerialGC</jvmArg>
             <jvmArg>-XX:+IgnoreUnrecognizedVMOptions</jvmArg>
             <jvmArg>-XX:+UseTransparentHugePages</jvmArg>
+            <jvmArg>-XX:+UnlockDiagnosticVMOptions</jvmArg>
+            <jvmArg>-XX:-BytecodeVerificationRemote</jvmArg>
           </jvmArgs>
         </configuration>
         <executions>
