@@ -134,7 +134,6 @@ class DataChannelsTest {
 
   /** Sends until one comes through: the connection has to be made first. */
   private void awaitResponse(DataChannels channels, ActorTestKit node) {
-    TestProbe<Reply> probe = (node == other ? one : requesting).createTestProbe();
     Awaitility.await("an answer")
         .pollInSameThread()
         .dontCatchUncaughtExceptions()
@@ -143,6 +142,9 @@ class DataChannelsTest {
         .atMost(TIMEOUT)
         .untilAsserted(
             () -> {
+              // A late response to an earlier attempt must not end the wait, because this
+              // attempt's request would then reach the handler that the test installs next.
+              TestProbe<Reply> probe = (node == other ? one : requesting).createTestProbe();
               channels.sendRequest(addressOf(node), produce(-1, new byte[0], probe.getRef()));
               probe.receiveMessage(Duration.ofMillis(100));
             });
