@@ -23,12 +23,14 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Rules for the main sources of the published modules. It reads sources, because class files do not
  * show the use of a constant, or an import for Javadoc.
  */
+@Tag("long")
 class SourcesTest {
   private static final Pattern PACKAGE = Pattern.compile("^package ([\\w.]+);", Pattern.MULTILINE);
   private static final Pattern QUALIFIED =

@@ -28,6 +28,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 
 /** A purge must not erase events that an outbox has yet to publish. */
 @ExtendWith(SharedNode.class)
+@Tag("long")
 class PurgeTest {
   private final ReplicatedJournal journal = ReplicatedJournal.get(system);
   private String name;
@@ -58,7 +59,6 @@ class PurgeTest {
   }
 
   @Test
-  @Tag("long")
   void a_purge_right_after_the_first_start_of_an_outbox_waits_until_the_events_are_published() {
     Notebook.of("Fresh|1").write("closed");
     createOutbox("Fresh");
@@ -70,7 +70,6 @@ class PurgeTest {
   }
 
   @Test
-  @Tag("long")
   void a_purge_waits_until_a_stopped_outbox_has_published_even_deleted_events() {
     createOutbox("Closing");
     Notebook account = Notebook.of("Closing|1").write("opened");
@@ -87,7 +86,6 @@ class PurgeTest {
   }
 
   @Test
-  @Tag("long")
   void a_purge_times_out_and_names_the_stopped_outbox_but_purge_without_waiting_succeeds() {
     createOutbox("Stopped");
     Notebook.of("Stopped|published").write("published");

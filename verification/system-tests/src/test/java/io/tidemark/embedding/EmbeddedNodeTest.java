@@ -54,6 +54,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
 /** How a node starts and stops in an application that has only added the includes. */
+@Tag("long")
 class EmbeddedNodeTest {
   private static final String NO_SEEDS = "akka.cluster.seed-nodes = []\n";
 
@@ -184,7 +185,6 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  @Tag("long")
   void
       startup_fails_and_suggests_the_missing_setting_if_the_application_overrides_the_cluster_roles() {
     String settings = singleNode() + "akka.cluster.roles = [backend]\n";
@@ -195,7 +195,6 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  @Tag("long")
   void remember_entities_uses_the_durable_store_for_an_entity_type_with_the_tidemark_role() {
     String store = "akka.cluster.sharding.distributed-data.durable.store-actor-class = \"%s\"";
     ActorSystem<Void> system =
@@ -233,7 +232,6 @@ class EmbeddedNodeTest {
         "akka.persistence.journal.plugin = akka.persistence.journal.inmem",
         "akka.actor.serialize-messages = on"
       })
-  @Tag("long")
   void an_entity_recovers_its_snapshot_even_with_an_in_memory_default_journal_or_serialize_messages(
       String own) {
     ActorSystem<Void> system = start(singleNode() + own);
@@ -246,7 +244,6 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  @Tag("long")
   void
       an_actor_system_that_skipped_auto_start_as_a_presumed_unit_test_warns_when_it_joins_a_cluster() {
     var log = new ListAppender<ILoggingEvent>();
@@ -273,7 +270,6 @@ class EmbeddedNodeTest {
   }
 
   @Test
-  @Tag("long")
   void an_actor_test_kit_starts_no_node() {
     ActorTestKit.create(config(singleNode())).shutdownTestKit();
 
@@ -282,7 +278,6 @@ class EmbeddedNodeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"akka.persistence.journal.inmem", "akka.persistence.testkit.journal"})
-  @Tag("long")
   void a_unit_test_that_replaces_only_the_journal_persists_without_a_node(String journal) {
     String standIn = "akka.persistence.testkit.journal = ${akka.persistence.journal.inmem}\n";
 
@@ -293,7 +288,6 @@ class EmbeddedNodeTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "akka.cluster.sbr.SplitBrainResolverProvider"})
-  @Tag("long")
   void an_entity_can_persist_when_the_oldest_cluster_member_does_not_run_tidemark(
       String downingProvider) {
     List<Integer> ports = FreePorts.find(2);
@@ -314,7 +308,6 @@ class EmbeddedNodeTest {
 
   /** The coordinator keeps the crashed node's shard region for as long as that node is a member. */
   @Test
-  @Tag("long")
   void coordinated_shutdown_stops_the_replicas_without_waiting_for_a_crashed_node() {
     List<Integer> ports = FreePorts.find(3);
     String patient =
@@ -347,7 +340,6 @@ class EmbeddedNodeTest {
   /** A stop that waits for the shard coordinator's successor ends with a warning, too. */
   @ParameterizedTest
   @CsvSource({"1, false", "3, false", "1, true", "3, true"})
-  @Tag("long")
   void a_healthy_start_and_stop_log_no_warning(int nodes, boolean fastFailover) {
     String include = fastFailover ? "include \"entity-failover.conf\"\n" : "";
     // Other tests share the CPUs. A warning about a follower that they slow down would be correct.

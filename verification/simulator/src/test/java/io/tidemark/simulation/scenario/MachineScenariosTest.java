@@ -58,6 +58,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Tests replicated state machines with scripted faults on three simulated nodes, such as a lost
  * reply followed by the leader's crash. Every result is checked against the committed log.
  */
+@Tag("long")
 class MachineScenariosTest {
   private static final String ID = "m0";
   private static final String OTHER_ID = "m1";
@@ -346,7 +347,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void a_new_leader_runs_commands_only_after_applying_all_records_of_earlier_leader_epochs() {
     start();
     holdStandbysBack();
@@ -444,7 +444,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void m06_no_event_is_lost_when_the_leader_crashes_between_two_chunks_of_a_snapshot() {
     start(machines -> machines.settings = machines.settings.withSnapshots(400, 6));
     sim.network.hold(MachineScenariosTest::hasSnapshotChunk);
@@ -464,7 +463,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void
       m07_a_wiped_replica_never_serves_partly_loaded_state_while_it_catches_up_during_compaction() {
     start(MachineChecker::fetchOneBatchAtATime);
@@ -494,7 +492,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void an_isolated_replica_reloads_its_state_if_compaction_removed_a_tombstone_that_it_missed() {
     start();
     SimulatedNode isolated = follower();
@@ -540,7 +537,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void timers_of_passivated_state_machines_fire_after_compaction_and_a_rolling_restart() {
     start(machines -> machines.settings = machines.settings.withMaxInMemory(1));
     List<Call> timers = new ArrayList<>();
@@ -593,7 +589,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void
       a_failing_timer_is_retried_with_backoff_and_still_fires_after_compaction_and_a_rolling_restart() {
     start();
@@ -642,7 +637,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void one_nodes_clock_being_days_ahead_fires_no_timer_early_and_expires_no_idempotency_key() {
     assertOneWrongClockIsTolerated(2);
   }
@@ -679,7 +673,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void idempotency_keys_are_removed_from_the_log_only_after_they_expire() {
     start(MachineChecker::expireKeysSoon);
     await(client.appendOnce(ID, IDEMPOTENCY_KEY, ARGUMENT));
@@ -802,7 +795,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void
       a_leader_with_old_code_that_cannot_load_a_state_machine_hands_over_leadership_without_failing_requests() {
     start(machines -> machines.settings = MachineSettings.DEFAULT.withMaxInMemory(1));
@@ -829,7 +821,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void
       a_rolled_back_node_leads_only_after_a_full_rollback_and_only_state_machines_with_new_events_then_fail() {
     start();
@@ -944,7 +935,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void fetches_that_time_out_while_queued_for_a_slow_disk_are_not_served() {
     assertThat(fetchFromSlowDisk(/* fetches= */ 20, /* differentSizes= */ 20))
         .filteredOn(ErrorCode.NONE::equals)
@@ -998,7 +988,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void compaction_renews_the_checkpoints_of_leaders_and_followers() {
     startWithoutPeriodicCheckpoints();
     sim.nodes().forEach(this::checkpointOn);
@@ -1077,7 +1066,6 @@ class MachineScenariosTest {
   }
 
   @Test
-  @Tag("long")
   void a_checkpoint_whose_leader_epoch_differs_from_the_log_is_not_used() {
     restartWithForeignCheckpoint(
         it -> new StateCheckpoint.Origin(it.log(), it.schema(), it.offset(), it.leaderEpoch() + 1));

@@ -251,6 +251,7 @@ class PartitionTransactionsTest {
   }
 
   @Test
+  @Tag("long")
   void
       t22_a_batch_is_rejected_if_its_transaction_aborts_while_the_leader_verifies_it_with_the_coordinator() {
     TransactionalProducer old = scenario.initLegacy("old");

@@ -44,6 +44,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** A port with TLS and users. */
+@Tag("long")
 class KafkaSecurityTest {
   private static final int PORT = FreePorts.find(1).get(0);
   private static final String PASSWORD = "with \\ and \" in it";
@@ -185,7 +186,6 @@ class KafkaSecurityTest {
   }
 
   @Test
-  @Tag("long")
   void an_oauth_token_is_accepted_only_with_the_right_signature_issuer_and_audience()
       throws Exception {
     writeWith(token(TOKENS.issue("login", "tidemark")));
@@ -252,7 +252,6 @@ class KafkaSecurityTest {
   }
 
   @Test
-  @Tag("long")
   void a_connection_is_closed_when_its_oauth_token_expires_unless_the_client_reauthenticates()
       throws Exception {
     // The first login of a JVM is slow, and could outlast a token of 2 s.
@@ -269,7 +268,6 @@ class KafkaSecurityTest {
 
   /** Kafka's check of tokens allows for clocks that differ by 30 s. */
   @Test
-  @Tag("long")
   void a_connection_authenticated_with_a_just_expired_oauth_token_is_not_served() throws Exception {
     try (TlsWire wire = loggedIn(-2)) {
       assertFalse(isServed(wire));
@@ -277,7 +275,6 @@ class KafkaSecurityTest {
   }
 
   @Test
-  @Tag("long")
   void the_response_to_a_reauthentication_follows_the_responses_to_earlier_requests()
       throws Exception {
     KIT.createTopic("quiet", 1);
@@ -299,7 +296,6 @@ class KafkaSecurityTest {
   }
 
   @Test
-  @Tag("long")
   void new_connections_get_a_rotated_certificate_and_existing_connections_stay_open()
       throws Exception {
     Path next = createKeys("another-name");
@@ -316,7 +312,6 @@ class KafkaSecurityTest {
 
   @Test
   @Timeout(120)
-  @Tag("long")
   void a_consumer_reads_an_8_mb_backlog_over_tls() {
     String[] login = login("PLAIN", "plain.PlainLoginModule", PASSWORD);
     KIT.createTopic("backlog", 1);
