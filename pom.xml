@@ -23,8 +23,9 @@
     <module>foundation/client</module>
     <module>persistence</module>
     <module>replication-actors</module>
-    <module>services</module>
     <module>cluster-config</module>
+    <module>extensions/services</module>
+    <module>extensions/backup</module>
     <module>extensions/machines</module>
     <module>extensions/testkit</module>
     <module>extensions/entities</module>
@@ -151,6 +152,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-services</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-backup</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

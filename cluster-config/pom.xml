@@ -22,7 +22,7 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-services</artifactId>
+      <artifactId>tidemark-replication-actors</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>

@@ -23,7 +23,7 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-cluster-config</artifactId>
+      <artifactId>tidemark-backup</artifactId>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>

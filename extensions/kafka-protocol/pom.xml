@@ -22,7 +22,7 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-replication-actors</artifactId>
+      <artifactId>tidemark-services</artifactId>
     </dependency>
     <dependency>
       <groupId>com.google.re2j</groupId>

@@ -21,7 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-cluster-config</artifactId>
+      <artifactId>tidemark-services</artifactId>
     </dependency>
   </dependencies>
 

@@ -21,7 +21,7 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-persistence</artifactId>
+      <artifactId>tidemark-backup</artifactId>
     </dependency>
     <!-- The JDK's HTTP client does the work. The SDK's other clients would bring Netty and 15 MB. -->
     <dependency>
