@@ -76,21 +76,21 @@ class DispatchTest {
               "DiscardedRecords LogEvent",
               "they remove nothing, or only what retention and compaction remove everywhere",
               "BatchesAppended BatchesCompacted CompactionRecorded CompactionStarted CompactionStopped"
-                  + " HighWatermarkCheckpointed LeaderEpochStarted LocalStartAdvanced"
+                  + " HighWatermarkCheckpointed LeaderEpochStarted"
                   + " LogStartAdvanced ProducersAged ProducersLearned SnapshotTaken"
                   + " VoteRecorded VotersRecorded"),
           new Exemption(
               "LogInvariants LogEvent",
               "the others must change neither the log end offset nor the vote",
               "BatchesCompacted CompactionRecorded CompactionStarted CompactionStopped"
-                  + " HighWatermarkCheckpointed LeaderEpochStarted LocalStartAdvanced"
+                  + " HighWatermarkCheckpointed LeaderEpochStarted"
                   + " LogStartAdvanced ProducersAged ProducersLearned SnapshotTaken VotersRecorded"),
           new Exemption(
               "PartitionLeaderInvariants LogEvent",
               "the others neither truncate a leader's log nor move its start",
               "BatchesAppended BatchesCompacted CompactionRecorded CompactionStarted"
                   + " CompactionStopped HighWatermarkCheckpointed LeaderEpochStarted"
-                  + " LocalStartAdvanced ProducersAged ProducersLearned RemotePartInstalled"
+                  + " ProducersAged ProducersLearned"
                   + " SnapshotInstalled SnapshotTaken VoteRecorded VotersRecorded"),
           new Exemption(
               "ElectionInvariants QuorumInput",
@@ -156,7 +156,7 @@ class DispatchTest {
               "no others take records away from a quorum's log",
               "BatchesAppended BatchesCompacted CompactionRecorded CompactionStarted CompactionStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced"
-                  + " SnapshotTaken VoteRecorded VotersRecorded LocalStartAdvanced RemotePartInstalled"
+                  + " SnapshotTaken VoteRecorded VotersRecorded"
                   + " ProducersAged ProducersLearned"),
           new Exemption(
               "MemberRecordReader GroupRecord",
@@ -184,7 +184,7 @@ class DispatchTest {
               "no others change what the cache holds",
               "BatchesCompacted CompactionRecorded CompactionStarted CompactionStopped"
                   + " HighWatermarkCheckpointed LeaderEpochStarted LogStartAdvanced SnapshotTaken"
-                  + " VoteRecorded VotersRecorded LocalStartAdvanced ProducersAged ProducersLearned"),
+                  + " VoteRecorded VotersRecorded ProducersAged ProducersLearned"),
           new Exemption(
               "DamagedLogRepairer RepairProgress",
               "LogRepairAttempts handles the steps, and the last branch the end",

@@ -1,6 +1,5 @@
 package io.tidemark.testkit;
 
-import static io.tidemark.testkit.BackupTest.read;
 import static io.tidemark.testkit.BackupTest.write;
 import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -10,7 +9,6 @@ import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.store.EventStore;
-import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machine.Command;
 import io.tidemark.machine.MachineType;
 import io.tidemark.machine.Machines;
@@ -111,49 +109,6 @@ class StoredRecordsTest {
           .ignoreExceptions()
           .untilAsserted(() -> assertEquals(List.of("NEIGHBOUR"), inStore(texts)));
       assertEquals(List.of(), await(admin.backups().verify("", it -> {})).problems());
-    }
-  }
-
-  @Test
-  void
-      a_node_reports_tiered_records_that_are_missing_from_the_object_store_until_they_are_put_back()
-          throws IOException {
-    Path store = Files.createDirectory(dir.resolve("store"));
-    try (TidemarkTestKit kit =
-        TidemarkTestKit.singleNode().withSettings(BackupTest.settings(store)).start()) {
-      kit.createTopic(
-          "clicks", 1, Map.of("remote.storage.enable", "true", "local.retention.bytes", "0"));
-      write(kit, "clicks", "old");
-      await(kit.client().admin().backups().take(it -> {}));
-      // Its write follows the one that has moved the local start.
-      write(kit, "clicks", "new");
-      await(kit.client().admin().backups().take(it -> {}));
-      Path folder =
-          BackupTest.objectsOf(store, await(kit.client().describeTopic("clicks")).topicId())
-              .get(0)
-              .getParent();
-      kit.kill(1);
-      Path moved = Files.move(folder, dir.resolve("moved"));
-
-      kit.restart(1);
-      kit.awaitReady(1);
-      Node node = Node.of(kit.node(1));
-      until(
-          () ->
-              node.runsAllReplicas()
-                  && !node.hasFoundTieredRecords()
-                  && BackgroundFailures.get(kit.node(1))
-                      .current()
-                      .toString()
-                      .contains("topic 'clicks' below offset"));
-      try (Stream<Path> objects = Files.list(moved)) {
-        for (Path it : objects.toList()) {
-          Files.move(it, Files.createDirectories(folder).resolve(it.getFileName()));
-        }
-      }
-
-      until(node::hasFoundTieredRecords);
-      assertEquals(List.of("old", "new"), read(kit, "clicks"));
     }
   }
 }

@@ -3,11 +3,11 @@ package io.tidemark.internal.archive;
 import static java.util.Objects.requireNonNull;
 
 import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogSummary;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectName.End;
 import io.tidemark.internal.archive.format.ObjectTrailer;
 import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.record.BatchRewriter;
@@ -52,7 +52,7 @@ public final class ObjectRewrite {
    * The producer state at the lowest offset at which a reader can stop using the new object, or
    * null until the first source has been added.
    */
-  private @Nullable RemotePartInstalled earliestState;
+  private @Nullable LogSummary earliestState;
 
   private @Nullable ArchivedObject lastSource;
 
@@ -90,10 +90,10 @@ public final class ObjectRewrite {
       ends.add(first.offset() > fromOffset ? first : new End(fromOffset, name.epochAt(fromOffset)));
       long offset = ends.get(0).offset();
       earliestState =
-          new RemotePartInstalled(offset, offset, LeaderEpochs.EMPTY, source.producersAt(offset));
+          new LogSummary(offset, offset, LeaderEpochs.EMPTY, source.producersAt(offset));
     }
     addEnds(name, ends);
-    RemotePartInstalled state = source.trailer().state();
+    LogSummary state = source.trailer().state();
     // Take the epochs from the source with the lowest log start, because a follower whose local log
     // begins within this object needs all epochs from its leader's log start on.
     if (state.startOffset() <= logStartOffset) {
@@ -198,7 +198,7 @@ public final class ObjectRewrite {
                 ranges,
                 AbortedTransactionIndex.of(List.copyOf(abortedByMarker.values())),
                 lastSource.trailer().tombstonesRemovedBelow(),
-                new RemotePartInstalled(
+                new LogSummary(
                     logStartOffset, nextOffset, epochs, lastSource.producersAt(nextOffset)),
                 ends.size() > 1 ? earliestState : null)
             .encode());

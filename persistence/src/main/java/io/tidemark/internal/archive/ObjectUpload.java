@@ -1,10 +1,10 @@
 package io.tidemark.internal.archive;
 
 import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogSummary;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectTrailer;
 import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
@@ -106,7 +106,7 @@ public record ObjectUpload(
             AbortedTransactionIndex.of(
                 log.transactions().aborted().overlapping(fromOffset, nextOffset)),
             log.compaction().range().tombstonesRemovedBelow(),
-            new RemotePartInstalled(
+            new LogSummary(
                 log.startOffset(),
                 nextOffset,
                 log.epochs().truncateFromEnd(nextOffset),

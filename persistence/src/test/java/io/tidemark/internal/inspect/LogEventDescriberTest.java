@@ -21,8 +21,6 @@ import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.QuorumLogSnapshot;
-import io.tidemark.internal.log.index.LeaderEpochs;
-import io.tidemark.internal.log.producer.ProducerStates;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -55,10 +53,8 @@ class LogEventDescriberTest {
           new LogEvent.CompactionRecorded(0, CompactionHistory.Scan.NONE, ErasureProgress.NONE),
           new LogEvent.BatchesCompacted(
               new BatchesAppended(ByteBuffer.allocate(0), 8).content(), 8, null),
-          new LogEvent.LocalStartAdvanced(4),
           new LogEvent.ProducersLearned(EarlierProducers.NONE),
-          new LogEvent.ProducersAged(1, true),
-          new LogEvent.RemotePartInstalled(2, 4, LeaderEpochs.EMPTY, ProducerStates.EMPTY));
+          new LogEvent.ProducersAged(1, true));
 
   private static InspectedEntry entry(LogEvent event) {
     StoredEntry stored =
@@ -93,7 +89,7 @@ class LogEventDescriberTest {
       assertTrue(!entry.event().isEmpty(), event::toString);
       assertEquals(hasContent, !entry.fields().isEmpty(), event::toString);
     }
-    assertEquals(18, ALL.stream().map(event -> entry(event).event()).distinct().count());
+    assertEquals(16, ALL.stream().map(event -> entry(event).event()).distinct().count());
     assertEquals(
         "{startOffset=30, endOffset=40, epoch=3, contentBytes=7, voters=[1 %s host:1]}"
             .formatted(DIRECTORY),

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.ControllerFixture;
-import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -18,7 +17,6 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DeleteTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ElectLeader;
-import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicDeleted;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.List;
@@ -197,30 +195,5 @@ class AdministrationTest {
       cluster.proposeIsr(partition, cluster.state(partition).replicas());
     }
     assertEquals(List.of(), cluster.image.partitionsOn(1));
-  }
-
-  @Test
-  void tiered_storage_cannot_be_disabled_once_records_may_exist_only_in_the_object_store() {
-    succeeds(set("remote.storage.enable", "true"));
-    succeeds(set("remote.storage.enable", "false"));
-    succeeds(set("remote.storage.enable", "true"));
-    cluster.decide(
-        BackupChanges.recordStatus(
-            new BackupStatus(
-                /* sinceMs= */ 1,
-                /* lastCompleteMs= */ 0,
-                /* overdueMs= */ 0,
-                /* holdMs= */ 0,
-                /* problem= */ "")));
-
-    changesNothing(ErrorCode.INVALID_CONFIG, set("remote.storage.enable", "false"));
-    changesNothing(
-        ErrorCode.INVALID_CONFIG,
-        new AlterTopicConfigs("orders", Map.of(), List.of("remote.storage.enable"), false));
-    succeeds(set("local.retention.bytes", "-1"));
-
-    cluster.decide(BackupChanges.updateStoreOwnership(it -> it.advancedTo(1)));
-    cluster.decide(BackupChanges.recordStatus(BackupStatus.OFF));
-    changesNothing(ErrorCode.INVALID_CONFIG, set("remote.storage.enable", "false"));
   }
 }

@@ -1,14 +1,12 @@
 package io.tidemark.internal.replica;
 
 import static io.tidemark.internal.replica.ArchivedPartition.INTERVAL_MS;
-import static io.tidemark.internal.replica.ArchivedPartition.UNLIMITED;
 import static io.tidemark.internal.replica.ArchivedPartition.baseObjectBetween;
 import static io.tidemark.internal.replica.ArchivedPartition.compacted;
 import static io.tidemark.internal.replica.ArchivedPartition.keepingAll;
 import static io.tidemark.internal.replica.ArchivedPartition.objectBetween;
-import static io.tidemark.internal.replica.ArchivedPartition.tiered;
+import static io.tidemark.internal.replica.ArchivedPartition.recordsOf;
 import static io.tidemark.internal.replica.ArchivedPartition.topicConfig;
-import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
 import static io.tidemark.internal.replica.CompactedPartition.builder;
 import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
 import static io.tidemark.internal.replica.CompactedPartition.inTransaction;
@@ -22,7 +20,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
@@ -31,10 +28,6 @@ import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.compaction.CompactionSettings;
-import io.tidemark.internal.metadata.TieredStorageConfig;
-import io.tidemark.internal.protocol.replica.FetchRequest;
-import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
@@ -43,7 +36,6 @@ import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaScenario;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.Test;
 
 /** The scenarios of docs/internals/archive.md. */
@@ -120,8 +112,8 @@ class ArchiveScenariosTest {
 
   /** Checks scenario a04 of docs/internals/archive.md. */
   @Test
-  void a_late_upload_by_a_deposed_leader_does_not_change_the_records_that_readers_get() {
-    given(tiered(), 1, 2);
+  void a_late_upload_by_a_deposed_leader_does_not_change_the_restored_records() {
+    given(keepingAll(), 1, 2);
     leadWithBothInSync(1, /* epoch= */ 1);
     partition.write("a", "b");
     scenario.advanceMs(INTERVAL_MS);
@@ -141,20 +133,20 @@ class ArchiveScenariosTest {
             objectBetween(4, 5, /* epoch= */ 2)),
         partition.objects());
     assertEquals(3, partition.coveringObjectsOf(2).objects().size());
-    assertEquals(5, partition.log(1).localStartOffset());
-    assertEquals(List.of("0@1 a", "1@1 b", "2@1 c", "3@2 d", "4@2 e"), partition.readAll(1));
+    assertEquals(
+        List.of("0@1 a", "1@1 b", "2@1 c", "3@2 d", "4@2 e"), partition.restoredRecordsOf(1));
   }
 
   /** Checks scenario a05 of docs/internals/archive.md. */
   @Test
-  void after_an_unclean_election_no_reader_gets_the_lost_records_from_the_store() {
-    given(tiered(), 1, 2);
+  void after_an_unclean_election_no_restore_gets_the_lost_records_from_the_store() {
+    given(keepingAll(), 1, 2);
     leadWithBothInSync(1, /* epoch= */ 1);
     partition.write("a");
     scenario.crash(2);
     leadAlone(1, /* epoch= */ 2);
     writeAndUpload("lost", "lost");
-    assertEquals(3, partition.log(1).localStartOffset());
+    assertEquals(List.of("0@1 a", "1@2 lost", "2@2 lost"), partition.restoredRecordsOf(1));
     scenario.crash(1);
 
     scenario.electUncleanly(2, /* leaderEpoch= */ 3);
@@ -171,42 +163,14 @@ class ArchiveScenariosTest {
             objectBetween(1, 3, /* epoch= */ 2),
             objectBetween(1, 4, /* epoch= */ 3)),
         partition.objects());
-    assertEquals(4, partition.log(1).localStartOffset());
-    assertEquals(kept, partition.readAll(2));
-    assertEquals(kept, partition.readAll(1));
-  }
-
-  @Test
-  void an_uncleanly_elected_leader_skips_the_offsets_whose_objects_were_deleted() {
-    given(tiered(), 1, 2);
-    leadWithBothInSync(1, /* epoch= */ 1);
-    writeAndUpload("a");
-    writeAndUpload("b");
-    scenario.crash(2);
-    leadAlone(1, /* epoch= */ 2);
-    scenario.deleteBefore(1, 1);
-    partition.runUntilIdle();
-    LogRange backup = LogRange.of(partition.log(1), 2);
-    ArchiveListing.list(partition.folder).deleteUnneeded(partition.folder, backup, backup);
-    scenario.crash(1);
-
-    scenario.electUncleanly(2, /* leaderEpoch= */ 3);
-    scenario.restart(2);
-    partition.advanceMs(INTERVAL_MS);
-
-    assertEquals(List.of("1@1 b"), partition.readAll(2));
+    assertEquals(kept, partition.restoredRecordsOf(2));
+    assertEquals(kept, partition.restoredRecordsOf(1));
   }
 
   /** Checks scenario a06 of docs/internals/archive.md. */
   @Test
   void while_the_object_store_is_unreachable_producers_continue_and_nothing_is_deleted() {
-    given(
-        topicConfig(
-            /* retentionMs= */ 1,
-            /* compaction= */ null,
-            new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ 0)),
-        1,
-        2);
+    given(topicConfig(/* retentionMs= */ 1, /* compaction= */ null), 1, 2);
     leadWithBothInSync(1, /* epoch= */ 1);
     partition.storeIsUnreachable = true;
 
@@ -217,7 +181,7 @@ class ArchiveScenariosTest {
       partition.runUntilIdle();
     }
 
-    assertEquals(0, partition.log(1).localStartOffset());
+    assertEquals(0, partition.log(1).startOffset());
     assertEquals("the store is away", scenario.replica(1).core.archiveFailure());
     assertEquals(
         1, scenario.replica(1).warnings.stream().filter(it -> it.contains("upload")).count());
@@ -230,7 +194,7 @@ class ArchiveScenariosTest {
   /** Checks scenario a06 of docs/internals/archive.md. */
   @Test
   void a_hanging_object_store_gets_only_one_task_at_a_time_and_blocks_no_commit() {
-    given(tiered(), 1, 2);
+    given(keepingAll(), 1, 2);
     leadWithBothInSync(1, /* epoch= */ 1);
 
     for (int i = 0; i < 10; i++) {
@@ -239,13 +203,13 @@ class ArchiveScenariosTest {
     }
 
     assertEquals(1, partition.tasks.size());
-    assertEquals(0, partition.log(1).localStartOffset());
+    assertEquals(10, scenario.replica(1).core.highWatermark());
   }
 
   /** Checks scenario a06 of docs/internals/archive.md. */
   @Test
   void an_upload_whose_response_is_lost_creates_no_second_object() {
-    given(tiered(), 1);
+    given(keepingAll(), 1);
     leadAlone(1, /* epoch= */ 1);
     partition.write("a");
     scenario.advanceMs(INTERVAL_MS);
@@ -256,13 +220,13 @@ class ArchiveScenariosTest {
     partition.advanceMs(2 * INTERVAL_MS);
 
     assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 1)), partition.objects());
-    assertEquals(1, partition.log(1).localStartOffset());
+    assertNull(scenario.replica(1).core.archiveFailure());
   }
 
   /** Checks scenario a06 of docs/internals/archive.md. */
   @Test
   void on_a_nearly_full_disk_a_requested_deletion_proceeds_without_waiting_for_the_upload() {
-    given(tiered(), 1);
+    given(keepingAll(), 1);
     leadAlone(1, /* epoch= */ 1);
     partition.storeIsUnreachable = true;
     partition.write("a", "b", "c");
@@ -275,7 +239,7 @@ class ArchiveScenariosTest {
     partition.runUntilIdle();
 
     assertEquals(ErrorCode.NONE, scenario.deleteRecordsResponse(deletion).error());
-    assertEquals(1, partition.log(1).localStartOffset());
+    assertEquals(1, partition.log(1).startOffset());
     assertThat(scenario.replica(1).warnings.toString()).contains("deleted before their upload");
   }
 
@@ -292,63 +256,10 @@ class ArchiveScenariosTest {
     assertEquals(ErrorCode.NONE, scenario.deleteRecordsResponse(deletion).error());
   }
 
-  /** Checks scenario a09 of docs/internals/archive.md. */
-  @Test
-  void
-      a_new_replica_copies_only_local_records_but_leads_with_the_full_transaction_and_producer_state() {
-    given(tiered(), 1, 2);
-    ByteBuffer last = builder("c").setProducer(9, (short) 0, 0).build(0, -1);
-    store(
-        1,
-        inTransaction(/* producerId= */ 7, /* sequence= */ 0, "a"),
-        abortMarker(/* producerId= */ 7),
-        inTransaction(/* producerId= */ 8, /* sequence= */ 0, "b"));
-    store(1, commitMarker(/* producerId= */ 8), last);
-    scenario.isolate(2);
-    leadAlone(1, /* epoch= */ 1);
-    partition.write("local");
-    scenario
-        .withTopicConfig(
-            topicConfig(
-                UNLIMITED,
-                /* compaction= */ null,
-                new TieredStorageConfig(/* localBytes= */ UNLIMITED, /* localMs= */ UNLIMITED)))
-        .sendViews();
-
-    scenario.heal(2);
-    partition.advanceMs(5 * INTERVAL_MS);
-    assertEquals(List.of(1, 2), scenario.state().isr());
-    leadAlone(2, /* epoch= */ 2);
-
-    assertEquals(5, partition.log(2).localStartOffset());
-    assertEquals(partition.log(1).liveBytes(), partition.log(2).appendedBytes());
-    FetchRequest fetch =
-        FetchRequest.forConsumer(
-            ReplicaScenario.PARTITION,
-            /* leaderEpoch= */ -1,
-            /* offset= */ 0,
-            /* maxWaitMs= */ 0,
-            /* maxBytes= */ 1 << 20);
-    FetchResponse read =
-        scenario.fetch(
-            2, fetch.withFetcher(new Fetcher.Consumer("", IsolationLevel.READ_COMMITTED)));
-    assertEquals(List.of(new FetchResponse.AbortedTransaction(7, 0)), read.abortedTransactions());
-    assertEquals(
-        0,
-        partition
-            .remoteReader()
-            .findByTimestamp(partition.log(2), ScenarioBatches.TIMESTAMP, 6)
-            .join()
-            .offset());
-    long retry = scenario.produce(2, Acks.ALL, last);
-    partition.runUntilIdle();
-    assertEquals(4, scenario.produceResponse(retry).baseOffset());
-  }
-
   /** Checks scenario a10 of docs/internals/archive.md. */
   @Test
-  void reading_an_object_with_any_corrupted_byte_fails_with_an_error_that_names_the_object() {
-    given(tiered(), 1);
+  void restoring_an_object_with_any_corrupted_byte_fails_with_an_error_that_names_the_object() {
+    given(keepingAll(), 1);
     leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a", "b");
     ObjectName name = partition.coveringObjectsOf(1).objects().get(0);
@@ -356,7 +267,9 @@ class ArchiveScenariosTest {
 
     for (int i = 0; i < bytes.length; i++) {
       bytes[i] ^= 1;
-      assertLost("the object memory:" + partition.folder.path() + name + " is damaged");
+      assertRestoreFails(
+          LogRange.of(partition.log(1), 2),
+          "the object memory:" + partition.folder.path() + name + " is damaged");
       assertThrows(
           ObjectStoreException.class, () -> ArchivedObject.open(partition.folder, name).verify());
       bytes[i] ^= 1;
@@ -365,18 +278,21 @@ class ArchiveScenariosTest {
 
   /** Checks scenario a10 of docs/internals/archive.md. */
   @Test
-  void reading_a_missing_object_fails_with_its_offset_in_the_error_and_uploads_continue() {
-    given(tiered(), 1);
+  void restoring_a_missing_object_fails_with_its_offset_in_the_error_and_uploads_continue() {
+    given(keepingAll(), 1);
     leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a");
-    partition.store.delete(
-        partition.folder.path() + partition.coveringObjectsOf(1).objects().get(0));
+    LogRange backup = LogRange.of(partition.log(1), 1);
+    ObjectName lost = partition.coveringObjectsOf(1).objects().get(0);
+    scenario.deleteBefore(1, 1);
+    partition.runUntilIdle();
+    partition.store.delete(partition.folder.path() + lost);
 
     leadAlone(1, /* epoch= */ 2);
     writeAndUpload("b");
 
-    assertLost("the object with offset 0 in memory:" + partition.folder.path() + " is missing");
-    assertEquals(0, partition.log(1).startOffset());
+    assertRestoreFails(
+        backup, "the object with offset 0 in memory:" + partition.folder.path() + " is missing");
     assertEquals(List.of(objectBetween(1, 2, /* epoch= */ 2)), partition.objects());
   }
 
@@ -394,45 +310,11 @@ class ArchiveScenariosTest {
     assertEquals(0, partition.coveringObjectsOf(1).startOffset());
   }
 
-  @Test
-  void
-      a_leader_whose_tiered_objects_are_missing_reports_it_and_keeps_local_records_until_the_gap_is_deleted() {
-    given(tiered(), 1);
-    leadAlone(1, /* epoch= */ 1);
-    writeAndUpload("a");
-    partition
-        .store
-        .list(/* folder= */ "", /* startAfter= */ "", /* limit= */ 10)
-        .forEach(partition.store::delete);
-
-    leadAlone(1, /* epoch= */ 2);
-    writeAndUpload("b");
-    assertThat(scenario.replica(1).core.archiveFailure())
-        .contains("below offset 1 were only in the store");
-    assertEquals(1, partition.log(1).localStartOffset());
-    scenario.deleteBefore(1, 1);
-    writeAndUpload("c");
-
-    assertNull(scenario.replica(1).core.archiveFailure());
-    assertEquals(3, partition.log(1).localStartOffset());
-  }
-
-  private void assertLost(String message) {
-    Throwable failure =
-        assertThrows(
-                CompletionException.class,
-                () ->
-                    partition
-                        .remoteReader()
-                        .read(
-                            partition.log(1),
-                            /* fromOffset= */ 0,
-                            /* limitOffset= */ 1,
-                            /* maxBytes= */ 100)
-                        .join())
-            .getCause();
-    assertTrue(((ObjectStoreException) failure).isMissingOrDamaged());
-    assertTrue(failure.getMessage().startsWith(message), failure::getMessage);
+  private void assertRestoreFails(LogRange backup, String message) {
+    ObjectStoreException failure =
+        assertThrows(ObjectStoreException.class, () -> recordsOf(partition.restored(backup)));
+    assertTrue(failure.isMissingOrDamaged());
+    assertThat(failure.getMessage()).startsWith(message);
   }
 
   @Test
@@ -448,27 +330,6 @@ class ArchiveScenariosTest {
     partition.advanceMs(13 * INTERVAL_MS);
 
     assertTrue(partition.coveringObjectsOf(1).isComplete());
-  }
-
-  @Test
-  void retention_also_deletes_records_that_exist_only_in_the_object_store() {
-    given(
-        topicConfig(
-            /* retentionMs= */ 5 * INTERVAL_MS,
-            /* compaction= */ null,
-            new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ UNLIMITED)),
-        1);
-    leadAlone(1, /* epoch= */ 1);
-    writeAndUpload("a");
-    assertEquals(
-        List.of(0L, 1L),
-        List.of(partition.log(1).startOffset(), partition.log(1).localStartOffset()));
-
-    partition.advanceMs(5 * INTERVAL_MS);
-    partition.checkRetention(1);
-    partition.runUntilIdle();
-
-    assertEquals(1, partition.log(1).startOffset());
   }
 
   private void writeKeys(String... records) {
@@ -599,8 +460,8 @@ class ArchiveScenariosTest {
   }
 
   @Test
-  void a_restored_tiered_log_ignores_a_record_deletion_made_after_the_backup() {
-    given(tiered(), 1);
+  void a_restored_log_ignores_a_record_deletion_made_after_the_backup() {
+    given(keepingAll(), 1);
     leadAlone(1, /* epoch= */ 1);
     writeAndUpload("a", "b");
     partition.write("c");
@@ -611,12 +472,7 @@ class ArchiveScenariosTest {
         List.of(objectBetween(0, 2, /* epoch= */ 1), objectBetween(2, 3, /* epoch= */ 1)),
         partition.objects());
 
-    List<Long> startsForLateReplicas =
-        partition.restored(backup, true).tieredObjects().stream()
-            .map(it -> ArchivedObject.open(partition.folder, it).trailer().state().startOffset())
-            .toList();
-
-    assertEquals(List.of(0L), startsForLateReplicas);
+    assertEquals(List.of("0@1 a", "1@1 b", "2@1 c"), recordsOf(partition.restored(backup)));
   }
 
   @Test

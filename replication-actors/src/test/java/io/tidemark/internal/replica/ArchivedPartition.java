@@ -8,26 +8,22 @@ import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.archive.ArchiveTask;
 import io.tidemark.internal.archive.CoveringObjects;
 import io.tidemark.internal.archive.MemoryStore;
-import io.tidemark.internal.archive.RemoteLogReader;
-import io.tidemark.internal.archive.RemoteReadCache;
 import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupLogReader;
 import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CompactionSettings;
-import io.tidemark.internal.memory.MemoryBudget;
-import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
-import io.tidemark.internal.metadata.TieredStorageConfig;
 import io.tidemark.internal.metadata.TimestampRules;
-import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaEffect;
@@ -38,7 +34,6 @@ import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Assertions;
 
 /** The replicas of a partition with an object store. A test says when the store works. */
@@ -58,7 +53,7 @@ final class ArchivedPartition {
   final BackupCatalog catalog = new BackupCatalog(store);
   final PartitionFolder folder = catalog.folder(CLUSTER, ReplicaScenario.PARTITION);
   final Deque<Task> tasks = new ArrayDeque<>();
-  private final Deque<Runnable> reads = new ArrayDeque<>();
+  private final Deque<Runnable> retentionChecks = new ArrayDeque<>();
   boolean storeIsUnreachable;
 
   ArchivedPartition(ReplicaTopicConfig config, int... ids) {
@@ -71,8 +66,7 @@ final class ArchivedPartition {
     }
   }
 
-  static ReplicaTopicConfig topicConfig(
-      long retentionMs, CompactionSettings compaction, TieredStorageConfig tiering) {
+  static ReplicaTopicConfig topicConfig(long retentionMs, CompactionSettings compaction) {
     return new ReplicaTopicConfig(
         /* minInsyncReplicas= */ 1,
         /* maxBatchBytes= */ 1 << 20,
@@ -80,23 +74,16 @@ final class ArchivedPartition {
         retentionMs,
         TimestampRules.withFutureLimit(UNLIMITED),
         /* internal= */ false,
-        compaction,
-        tiering);
+        compaction);
   }
 
-  /** Nothing stays on the disk after its upload. */
-  static ReplicaTopicConfig tiered() {
-    return topicConfig(
-        UNLIMITED, null, new TieredStorageConfig(/* localBytes= */ 0, /* localMs= */ UNLIMITED));
-  }
-
-  /** Returns the settings of a topic without retention, compaction and tiering. */
+  /** Returns the settings of a topic without retention and compaction. */
   static ReplicaTopicConfig keepingAll() {
-    return topicConfig(UNLIMITED, /* compaction= */ null, /* tiering= */ null);
+    return topicConfig(UNLIMITED, /* compaction= */ null);
   }
 
   static ReplicaTopicConfig compacted(CompactionSettings compaction) {
-    return topicConfig(UNLIMITED, compaction, /* tiering= */ null);
+    return topicConfig(UNLIMITED, compaction);
   }
 
   static StoredObject objectBetween(long firstOffset, long endOffset, int epoch) {
@@ -108,34 +95,11 @@ final class ArchivedPartition {
     return new StoredObject(firstOffset, endOffset, epoch, /* isBase= */ true);
   }
 
-  RemoteLogReader remoteReader() {
-    return new RemoteLogReader(
-        folder,
-        new RemoteReadCache(
-            it -> CompletableFuture.supplyAsync(it, Runnable::run),
-            new MemoryBudget(8 << 20).open(MemoryCategory.ARCHIVE, "cache")));
-  }
-
   private boolean execute(ScenarioReplica replica, ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.RunArchiveTask use) {
       tasks.add(new Task(replica, use.task()));
-    } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
-      var event =
-          remoteReader()
-              .buildInstallEvent(read.startOffset(), read.localStartOffset(), read.epoch());
-      reads.add(
-          () ->
-              scenario.input(
-                  replica.id, new ReplicaInput.TrailerRead(read.requestId(), event.join(), null)));
-    } else if (effect instanceof ReplicaEffect.ReadAndRespond read && read.isRemote()) {
-      RemoteLogReader.ReadResult found =
-          remoteReader()
-              .read(read.log(), read.fromOffset(), read.limitOffset(), read.maxBytes())
-              .join();
-      scenario.respond(
-          replica.id, read.token(), read.responseWith(found.batches(), found.aborted()));
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
-      reads.add(() -> checkRetention(replica.id));
+      retentionChecks.add(() -> checkRetention(replica.id));
     } else {
       return false;
     }
@@ -168,12 +132,14 @@ final class ArchivedPartition {
 
   /** Everything that can happen without time passing, also in the store. */
   void runUntilIdle() {
-    for (scenario.runUntilIdle(); !tasks.isEmpty() || !reads.isEmpty(); scenario.runUntilIdle()) {
-      if (reads.isEmpty()) {
+    for (scenario.runUntilIdle();
+        !tasks.isEmpty() || !retentionChecks.isEmpty();
+        scenario.runUntilIdle()) {
+      if (retentionChecks.isEmpty()) {
         Task next = tasks.poll();
         scenario.input(next.replica().id, run(next));
       } else {
-        reads.poll().run();
+        retentionChecks.poll().run();
       }
     }
   }
@@ -226,12 +192,11 @@ final class ArchivedPartition {
     return all;
   }
 
-  /** Restores a backup of this range, as a tiered topic or to the disk. */
-  BackupLogReader restored(LogRange range, boolean tiers) {
+  /** Writes a backup of this range, and returns the reader with which a replica restores it. */
+  BackupLogReader restored(LogRange range) {
     PartitionId id = ReplicaScenario.PARTITION;
     Backup backup = new Backup(CLUSTER, 1, 0);
-    var topic =
-        new TopicCreated("orders", id.topicId(), Map.of(TopicConfig.REMOTE_STORAGE, "true"));
+    var topic = new TopicCreated("orders", id.topicId(), Map.of());
     catalog.write(
         new BackupManifest(
             backup,
@@ -244,8 +209,27 @@ final class ArchivedPartition {
             backup,
             /* askedMs= */ 0,
             RestoreState.TopicCopy.NONE,
-            tiers,
             /* fencedBelow= */ 0);
     return new BackupLogReader(url -> catalog, restore, id);
+  }
+
+  /** Restores a backup of a replica's whole log, and returns the records. */
+  List<String> restoredRecordsOf(int id) {
+    return recordsOf(restored(LogRange.of(log(id), log(id).endOffset())));
+  }
+
+  /** Reads a backup to its end, and returns the records as {@code offset@epoch value}. */
+  static List<String> recordsOf(BackupLogReader source) {
+    List<String> records = new ArrayList<>();
+    LogState log = LogState.EMPTY;
+    for (LogEvent event = source.readNextEvent(log);
+        event != null;
+        event = source.readNextEvent(log)) {
+      log = log.apply(event);
+      if (event instanceof LogEvent.BatchesAppended it) {
+        records.addAll(ScenarioBatches.records(RecordBatches.join(it.content().list())));
+      }
+    }
+    return records;
   }
 }

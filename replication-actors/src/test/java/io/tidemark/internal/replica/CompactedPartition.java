@@ -80,8 +80,7 @@ public final class CompactedPartition {
         all,
         TimestampRules.withFutureLimit(all),
         internal,
-        settings,
-        /* tiering= */ null);
+        settings);
   }
 
   /** One replica, which leads. */

@@ -101,15 +101,11 @@ class LeaderBackupRequestsTest {
   }
 
   @Test
-  void a_missing_object_store_counts_as_a_failure_only_on_the_leader_of_a_tiered_topic() {
+  void a_leader_without_an_object_store_reports_no_upload_failure() {
     leader.archive = null;
     commitOneRecord();
+
     assertThat(leader.core.archiveFailure()).isNull();
-
-    scenario.withTopicConfig(ArchivedPartition.tiered()).sendViews();
-
-    assertThat(leader.core.archiveFailure()).contains("tidemark.backup.url");
-    assertThat(scenario.replica(FOLLOWER).core.archiveFailure()).isNull();
   }
 
   @Test

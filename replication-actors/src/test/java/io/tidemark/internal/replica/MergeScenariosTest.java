@@ -5,7 +5,7 @@ import static io.tidemark.internal.replica.ArchivedPartition.baseObjectBetween;
 import static io.tidemark.internal.replica.ArchivedPartition.compacted;
 import static io.tidemark.internal.replica.ArchivedPartition.keepingAll;
 import static io.tidemark.internal.replica.ArchivedPartition.objectBetween;
-import static io.tidemark.internal.replica.ArchivedPartition.tiered;
+import static io.tidemark.internal.replica.ArchivedPartition.recordsOf;
 import static io.tidemark.internal.replica.CompactedPartition.abortMarker;
 import static io.tidemark.internal.replica.CompactedPartition.builder;
 import static io.tidemark.internal.replica.CompactedPartition.commitMarker;
@@ -20,11 +20,8 @@ import io.tidemark.internal.archive.ArchiveListing;
 import io.tidemark.internal.archive.ObjectMergePass;
 import io.tidemark.internal.archive.ObjectMergePolicy;
 import io.tidemark.internal.archive.ObjectPrefetcher;
-import io.tidemark.internal.archive.ObjectRewrite;
-import io.tidemark.internal.archive.RemoteLogReader;
+import io.tidemark.internal.archive.format.ArchivedObject;
 import io.tidemark.internal.archive.format.LogRange;
-import io.tidemark.internal.archive.format.ObjectName;
-import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.catalog.BackupLogReader;
 import io.tidemark.internal.log.LogEvent;
@@ -32,12 +29,10 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.record.ParsedBatches;
-import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaScenario;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.LongStream;
@@ -108,28 +103,15 @@ class MergeScenariosTest {
                     .contains(text));
   }
 
-  private static List<String> recordsOf(BackupLogReader source) {
-    List<String> records = new ArrayList<>();
-    LogState log = LogState.EMPTY;
-    for (LogEvent event = source.readNextEvent(log);
-        event != null;
-        event = source.readNextEvent(log)) {
-      log = log.apply(event);
-      if (event instanceof LogEvent.BatchesAppended it) {
-        records.addAll(ScenarioBatches.records(RecordBatches.join(it.content().list())));
-      }
-    }
-    return records;
-  }
-
   /** Checks scenario a11 of docs/internals/archive.md. */
   @Test
   void a_running_restore_continues_after_its_objects_are_merged_across_leader_epochs() {
     given(keepingAll(), 1);
     leadAlone(1, /* epoch= */ 1);
     uploadEach("a", "b", "c");
-    BackupLogReader running = partition.restored(backup(), false);
-    running.tieredObjects();
+    BackupLogReader running = partition.restored(backup());
+    // The first read lists the objects, and the reader keeps that listing.
+    running.readNextEvent(LogState.EMPTY);
     leadAlone(1, /* epoch= */ 2);
     uploadEach("d");
 
@@ -143,34 +125,8 @@ class MergeScenariosTest {
 
   /** Checks scenario a11 of docs/internals/archive.md. */
   @Test
-  void a_reader_with_a_listing_from_before_a_merge_still_reads_the_records() {
-    given(tiered(), 1);
-    leadAlone(1, /* epoch= */ 1);
-    uploadEach("a", "b", "c", "d", "e");
-    RemoteLogReader reader = partition.remoteReader();
-    reader
-        .read(partition.log(1), /* fromOffset= */ 0, /* limitOffset= */ 5, /* maxBytes= */ 100)
-        .join();
-
-    merge(backup());
-
-    assertEquals(
-        List.of("4@1 e"),
-        ScenarioBatches.records(
-            reader
-                .read(
-                    partition.log(1),
-                    /* fromOffset= */ 4,
-                    /* limitOffset= */ 5,
-                    /* maxBytes= */ 100)
-                .join()
-                .batches()));
-  }
-
-  /** Checks scenario a11 of docs/internals/archive.md. */
-  @Test
   void a_late_merge_of_a_diverged_history_keeps_the_records_of_the_unclean_leader() {
-    given(tiered(), 1, 2);
+    given(keepingAll(), 1, 2);
     leadWithBothInSync(1, /* epoch= */ 1);
     uploadEach("a", "b", "c");
     scenario.crash(2);
@@ -192,13 +148,14 @@ class MergeScenariosTest {
             objectBetween(3, 4, /* epoch= */ 3),
             objectBetween(4, 5, /* epoch= */ 3)),
         partition.objects());
-    assertEquals(List.of("0@1 a", "1@1 b", "2@1 c", "3@3 d", "4@3 e"), partition.readAll(2));
+    assertEquals(
+        List.of("0@1 a", "1@1 b", "2@1 c", "3@3 d", "4@3 e"), partition.restoredRecordsOf(2));
   }
 
   @Test
   void
-      a_merge_preserves_the_follower_start_state_and_aborted_transactions_at_offsets_inside_the_object() {
-    given(tiered(), 1);
+      a_merge_preserves_the_producer_state_and_aborted_transactions_at_offsets_inside_the_object() {
+    given(keepingAll(), 1);
     String large = "x".repeat(1 << 10);
     for (ByteBuffer batch :
         List.of(
@@ -219,7 +176,7 @@ class MergeScenariosTest {
     Supplier<List<Object>> states =
         () ->
             LongStream.of(2, 3, 5, 6)
-                .<Object>mapToObj(it -> partition.remoteReader().buildInstallEvent(0, it, 0).join())
+                .<Object>mapToObj(it -> objectAt(it - 1).producersAt(it))
                 .toList();
     List<Object> before = states.get();
 
@@ -236,32 +193,25 @@ class MergeScenariosTest {
                 /* firstOffset= */ 0,
                 /* markerOffset= */ 3,
                 /* lastStableOffset= */ 1)),
-        partition
-            .remoteReader()
-            .read(partition.log(1), /* fromOffset= */ 2, /* limitOffset= */ 6, /* maxBytes= */ 100)
-            .join()
-            .aborted()
-            .entries());
+        objectAt(2).trailer().aborted().entries());
   }
 
   @Test
-  void a_restored_tiered_log_copies_a_merged_object_only_up_to_the_end_of_its_backup() {
-    given(tiered(), 1);
+  void a_restore_reads_a_merged_object_only_up_to_the_end_of_its_backup() {
+    given(keepingAll(), 1);
     leadAlone(1, /* epoch= */ 1);
     uploadEach("a", "b", "c");
     LogRange older = backup();
     uploadEach("later");
+
     merge(backup());
-    PartitionFolder own = new PartitionFolder(partition.store, "new/");
 
-    partition
-        .restored(older, true)
-        .tieredObjects()
-        .forEach(it -> ObjectRewrite.copy(it, partition.folder, own));
+    assertEquals(List.of("0@1 a", "1@1 b", "2@1 c"), recordsOf(partition.restored(older)));
+  }
 
-    assertEquals(
-        List.of(1L, 3L),
-        ArchiveListing.list(own).names().stream().map(ObjectName::endOffset).toList());
+  /** Opens the object that contains the offset. */
+  private ArchivedObject objectAt(long offset) {
+    return ArchivedObject.open(partition.folder, partition.coveringObjectsOf(1).objectAt(offset));
   }
 
   @Test
@@ -298,12 +248,11 @@ class MergeScenariosTest {
 
     expireBefore(before);
     assertEquals(
-        List.of("0@1 SECRET-1", "1@1 SECRET-2", "2@1 kept"),
-        recordsOf(partition.restored(before, false)));
+        List.of("0@1 SECRET-1", "1@1 SECRET-2", "2@1 kept"), recordsOf(partition.restored(before)));
     expireBefore(backup());
 
     assertFalse(storeHas("SECRET"));
-    assertEquals(List.of("1@1 ", "2@1 kept"), recordsOf(partition.restored(backup(), false)));
+    assertEquals(List.of("1@1 ", "2@1 kept"), recordsOf(partition.restored(backup())));
   }
 
   /** Checks scenario a12 of docs/internals/archive.md. */
@@ -333,8 +282,7 @@ class MergeScenariosTest {
     expireBefore(backup());
 
     assertFalse(storeHas("DELETED"));
-    assertEquals(
-        List.of("0@1 ", "2@1 new", "3@1 kept"), recordsOf(partition.restored(backup(), false)));
+    assertEquals(List.of("0@1 ", "2@1 new", "3@1 kept"), recordsOf(partition.restored(backup())));
   }
 
   @Test
@@ -354,6 +302,6 @@ class MergeScenariosTest {
     partition.runUntilIdle();
 
     assertEquals(4, partition.coveringObjectsOf(1).compactedHighWatermark());
-    assertEquals("0@1 deleted", recordsOf(partition.restored(before, false)).get(0));
+    assertEquals("0@1 deleted", recordsOf(partition.restored(before)).get(0));
   }
 }

@@ -34,7 +34,6 @@ class RestoringRoleTest {
           new Backup(ArchivedPartition.CLUSTER, 1, 0),
           /* askedMs= */ 0,
           RestoreState.TopicCopy.NONE,
-          /* tiers= */ false,
           /* fencedBelow= */ 0);
 
   private final ReplicaScenario scenario = new ReplicaScenario(REPLICA);

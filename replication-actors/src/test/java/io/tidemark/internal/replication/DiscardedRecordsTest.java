@@ -50,11 +50,6 @@ class DiscardedRecordsTest {
                     /* cleanedHighWatermark= */ 2000,
                     /* tombstonesRemovedBelow= */ 0)))
         .contains(all, "compacted");
-    assertThat(
-            describe(
-                new LogEvent.RemotePartInstalled(
-                    0, 2000, LeaderEpochs.EMPTY, ProducerStates.EMPTY)))
-        .contains(all, "object store");
     assertThat(describe(new LogEvent.SnapshotInstalled(LOG.snapshot()))).contains(all, "snapshot");
   }
 

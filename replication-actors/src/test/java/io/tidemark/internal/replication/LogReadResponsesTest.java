@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
@@ -58,7 +57,6 @@ class LogReadResponsesTest {
           .with(new BatchesAppended(transaction.duplicate(), LOG_END))
           .disk
           .state();
-  private final LogState tiered = log.apply(new LogEvent.LocalStartAdvanced(TRANSACTION_START));
   private final FetchResponse empty = LogResponses.emptyFetch(log, LOG_END, LEADER);
 
   @Test
@@ -114,14 +112,6 @@ class LogReadResponsesTest {
   }
 
   @Test
-  void a_read_whose_records_moved_to_the_object_store_gets_an_empty_response_instead_of_an_error() {
-    ReadAndRespond read = read(log, Fetcher.Consumer.DEFAULT, log.startOffset(), LOG_END);
-
-    assertThat(read.revalidate(read.errorResponse(ErrorCode.OFFSET_OUT_OF_RANGE), tiered))
-        .isEqualTo(empty);
-  }
-
-  @Test
   void a_timestamp_search_responds_with_the_epoch_of_the_record_that_it_found() {
     var found = new BatchReader.OffsetAndTimestamp(TRANSACTION_START, ScenarioBatches.TIMESTAMP);
 
@@ -137,14 +127,8 @@ class LogReadResponsesTest {
   }
 
   @Test
-  void a_timestamp_search_must_be_retried_if_records_moved_to_the_object_store_meanwhile() {
-    assertThat(search(log).revalidate(NOT_FOUND, tiered).error())
-        .isEqualTo(ErrorCode.OFFSET_NOT_AVAILABLE);
-  }
-
-  @Test
-  void a_timestamp_search_in_an_unchanged_tiered_log_keeps_its_result() {
-    assertThat(search(tiered).revalidate(NOT_FOUND, tiered)).isEqualTo(NOT_FOUND);
+  void a_timestamp_search_in_an_unchanged_log_keeps_its_result() {
+    assertThat(search(log).revalidate(NOT_FOUND, log)).isEqualTo(NOT_FOUND);
   }
 
   private ReadAndRespond read(

@@ -143,7 +143,6 @@ class ManyUploadsTest extends StubBackupPort {
             manifest().backup(),
             /* askedMs= */ 0,
             RestoreState.TopicCopy.NONE,
-            /* tiers= */ false,
             /* fencedBelow= */ 0),
         ID);
   }
@@ -203,7 +202,8 @@ class ManyUploadsTest extends StubBackupPort {
                 return new ObjectPrefetcher.Threads(it -> new Thread(it).start());
               }
             });
-    source.tieredObjects();
+    // The first read also reads the manifest and lists the objects, which is not counted.
+    source.readNextEvent(LogState.EMPTY);
     requests.set(0);
     CountDownLatch together = new CountDownLatch(16);
     beforeRead =

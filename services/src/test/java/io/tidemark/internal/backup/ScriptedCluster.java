@@ -61,7 +61,7 @@ public final class ScriptedCluster extends StubBackupPort {
   public final Map<Integer, Long> longestPauseMs = new HashMap<>();
   public BackupSettings settings = SETTINGS;
   public int uploadRequests;
-  public long localStart;
+  public long logStartOffset;
   public long clockAheadMs;
   public FencedObjectStore fencedStore;
   private final TreeMap<Long, List<Runnable>> events = new TreeMap<>();
@@ -193,7 +193,7 @@ public final class ScriptedCluster extends StubBackupPort {
     long end = endOffsets.getOrDefault(request.partition(), 0L);
     if (request instanceof UploadRecords) {
       uploadRequests++;
-      return new UploadProgress(localStart, end, "");
+      return new UploadProgress(logStartOffset, end, "");
     } else if (request instanceof DescribeRestore) {
       return RestoreProgress.copyingAt(end);
     } else if (request instanceof PauseCommits pause) {

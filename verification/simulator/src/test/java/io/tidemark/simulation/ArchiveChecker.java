@@ -1,7 +1,5 @@
 package io.tidemark.simulation;
 
-import static io.tidemark.simulation.SimulatedClients.ANY_LEADER_EPOCH;
-import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 
@@ -23,9 +21,6 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.CompactRequest;
-import io.tidemark.internal.protocol.replica.FetchRequest;
-import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
@@ -46,9 +41,9 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Provides a simulation's object store, and checks that tiered storage and backups never lose
- * records that are still needed. Uploads may contain only committed records of finished
- * transactions, and a replica normally must not delete or compact records before they are uploaded.
+ * Provides a simulation's object store, and checks that backups never lose records that are still
+ * needed. Uploads may contain only committed records of finished transactions, and a replica
+ * normally must not delete or compact records before they are uploaded.
  *
  * <p>In runs without the controller's real backups, this class imitates them. It periodically notes
  * each leader's log, deletes and merges objects as the controller would, and verifies that the
@@ -56,8 +51,8 @@ import java.util.UUID;
  */
 public final class ArchiveChecker implements Workload {
   public static final String COVERAGE =
-      "object-uploaded base-uploaded store-answer-lost upload-failed local-start-advanced"
-          + " remote-part-installed remote-read remote-search log-restored base-restored"
+      "object-uploaded base-uploaded store-answer-lost upload-failed"
+          + " log-restored base-restored"
           + " objects-deleted objects-merged epochs-merged object-trimmed";
 
   private static final UUID CLUSTER = new UUID(0, 7);
@@ -157,10 +152,6 @@ public final class ArchiveChecker implements Workload {
     stateOf(id).deletedTo = Math.max(stateOf(id).deletedTo, offset);
   }
 
-  boolean isDeleted(PartitionId id, long offset) {
-    return offset < stateOf(id).deletedTo;
-  }
-
   private static List<RecordBatch> batchesOf(List<ByteBuffer> object) {
     return object.subList(0, object.size() - 1).stream()
         .flatMap(it -> RecordBatches.parse(it).stream())
@@ -219,12 +210,7 @@ public final class ArchiveChecker implements Workload {
       return;
     }
     Partition partition = stateOf(replica.partition);
-    if (event instanceof LogEvent.LocalStartAdvanced it) {
-      sim.coverage.count("local-start-advanced");
-      checkUploadedTo(replica, it.localStartOffset());
-    } else if (event instanceof LogEvent.RemotePartInstalled) {
-      sim.coverage.count("remote-part-installed");
-    } else if (event instanceof LogEvent.LogStartAdvanced it
+    if (event instanceof LogEvent.LogStartAdvanced it
         && replica.core().isLeader()
         && !partition.mayDeleteAhead) {
       checkUploadedTo(replica, it.startOffset());
@@ -240,7 +226,7 @@ public final class ArchiveChecker implements Workload {
   private void checkUploadedTo(SimulatedReplica replica, long end) {
     Partition partition = stateOf(replica.partition);
     LogState log = replica.log.state();
-    long from = Math.max(log.localStartOffset(), partition.deletedTo);
+    long from = Math.max(log.startOffset(), partition.deletedTo);
     // A follower may begin below its leader, which has never had the records to upload them.
     from =
         replica.core().isLeader()
@@ -326,46 +312,17 @@ public final class ArchiveChecker implements Workload {
     }
   }
 
-  /**
-   * Takes an imitated backup of every partition, and reads tiered records back as a client would.
-   */
+  /** Takes an imitated backup of every partition. */
   private void backUp() {
     for (PartitionId id : sim.invariants.partitions().keySet()) {
       SimulatedReplica leader = leaderOf(id);
       if (leader != null) {
         takeBackup(leader, leader.core().highWatermark());
         expire(id);
-        long offset = sim.random.below(leader.log.state().localStartOffset() + 1);
-        if (leader.log.state().hasRemotePart()) {
-          int any = sim.random.oneOf(sim.invariants.partition(id).state().replicas());
-          sim.sendToReplica(
-              CLIENT_ENDPOINT,
-              any,
-              FetchRequest.forConsumer(
-                  id, ANY_LEADER_EPOCH, offset, /* maxWaitMs= */ 0, /* maxBytes= */ 300),
-              it -> checkTieredRead(id, offset, it));
-          var search =
-              new ListOffsetsRequest(
-                  id,
-                  ANY_LEADER_EPOCH,
-                  ListOffsetsRequest.Position.AT_TIME,
-                  sim.random.below(sim.now / MS + 1));
-          sim.sendToReplica(CLIENT_ENDPOINT, leader.node.id, search, it -> {});
-        }
       }
     }
     if (!sim.faults.isHealed()) {
       sim.clients.after(sim.random.below(400 * MS), "a backup", this::backUp);
-    }
-  }
-
-  private void checkTieredRead(PartitionId id, long from, Object response) {
-    PartitionChecker checker = sim.invariants.partition(id);
-    if (!checker.wasUnclean()) {
-      for (RecordBatch batch : RecordBatches.parse(((FetchResponse) response).records())) {
-        CompactionChecker.checkOnlyWrittenRecords(
-            batch, from, checker.oracle()::batchAt, "a reader");
-      }
     }
   }
 

@@ -46,7 +46,6 @@ public final class BackupChecker implements Workload {
           "cluster-restored",
           "cluster-restored-itself",
           "old-producer-fenced",
-          "restored-from-trailer",
           "restored-from-base");
 
   /**

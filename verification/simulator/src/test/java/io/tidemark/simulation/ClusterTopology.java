@@ -263,15 +263,13 @@ public record ClusterTopology(
         unclean,
         retention,
         mix.has(SimulationFeature.ARCHIVE) && random.happens(0.55)
-            ? tiering(random)
+            ? sizeRetention(random)
             : mix.has(SimulationFeature.COMPACTION) ? compaction(random) : Map.of());
   }
 
-  private static Map<String, String> tiering(SeededRandom random) {
+  /** Draws a size limit for a topic, so that its retention has to wait for uploads. */
+  private static Map<String, String> sizeRetention(SeededRandom random) {
     return Map.of(
-        TopicConfig.REMOTE_STORAGE, "" + random.happens(0.9),
-        TopicConfig.LOCAL_RETENTION_BYTES, random.oneOf(List.of("0", "0", "500", "-2")),
-        TopicConfig.LOCAL_RETENTION_TIME, random.oneOf(List.of("100", "-1")),
         TopicConfig.RETENTION_BYTES, random.oneOf(List.of("unlimited", "unlimited", "3000")));
   }
 

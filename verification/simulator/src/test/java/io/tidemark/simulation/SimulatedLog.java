@@ -51,7 +51,7 @@ public final class SimulatedLog {
 
   /**
    * The partition's batches as their leaders wrote them, from which {@code batches} is filled. It
-   * is null in a run that neither compacts nor tiers logs.
+   * is null in a run whose logs always keep the batches as they were written.
    */
   private final UncompactedBatches originals;
 
@@ -120,10 +120,7 @@ public final class SimulatedLog {
   List<SimulatedBatch> unreadableBatches() {
     return damaged.isEmpty()
         ? List.of()
-        : batches.stream()
-            .filter(it -> !state().hasRemotePart() || it.end() > state().localStartOffset())
-            .filter(it -> damaged.stream().anyMatch(it::isSame))
-            .toList();
+        : batches.stream().filter(it -> damaged.stream().anyMatch(it::isSame)).toList();
   }
 
   void beginWrite(LogEvent event) {
@@ -251,9 +248,7 @@ public final class SimulatedLog {
     for (LogEvent event : events.subList(keep, written)) {
       if (event instanceof LogEvent.LogTruncated truncated) {
         same = originals == null ? Math.min(same, truncated.endOffset()) : 0;
-      } else if (event instanceof LogRestarted
-          || event instanceof LogEvent.SnapshotInstalled
-          || event instanceof LogEvent.RemotePartInstalled) {
+      } else if (event instanceof LogRestarted || event instanceof LogEvent.SnapshotInstalled) {
         same = 0;
       }
     }
@@ -273,15 +268,10 @@ public final class SimulatedLog {
         event instanceof LogRestarted && after.isEmpty()
             || event instanceof LogEvent.SnapshotInstalled
             || after.compaction().highWatermark() < states.get(number).compaction().highWatermark();
-    if (emptied || event instanceof LogEvent.RemotePartInstalled) {
+    if (emptied) {
       batches.clear();
       inspectedBatches = 0;
       verifiedOffset = 0;
-      if (after.hasRemotePart()) {
-        originals
-            .of(after)
-            .forEach(it -> batches.add(SimulatedBatch.of(it, chain(after.startOffset()))));
-      }
     } else if (event instanceof BatchesAppended appended && originals != null) {
       for (RecordBatch batch : appended.content().list()) {
         long from = batches.isEmpty() ? endBefore : Math.max(endBefore, last().end());

@@ -135,8 +135,6 @@ public final class SimulatedReplica {
       throw new InvariantViolation(
           ARCHIVE_KEEPS_NEEDED_RECORDS,
           "%s cannot restore %s: %s".formatted(node, log, result.failure()));
-    } else if (result.event() instanceof LogEvent.RemotePartInstalled) {
-      sim.coverage.count("restored-from-trailer");
     } else if (read.log().isPartiallyCopied()) {
       sim.coverage.count("restored-from-base");
     }
@@ -226,10 +224,6 @@ public final class SimulatedReplica {
       archive.run(use.task());
     } else if (effect instanceof ReplicaEffect.ReadBackup read) {
       readBackup(read);
-    } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
-      archive.run(read);
-    } else if (effect instanceof ReplicaEffect.ReadAndRespond read && read.isRemote()) {
-      respond(read.token(), archive.read(read));
     } else if (effect instanceof ReplicaEffect.ReadAndRespond read) {
       // After the faults all reads succeed: the other checks must not wait for a record that is
       // lost.
@@ -264,9 +258,7 @@ public final class SimulatedReplica {
       respondFromDisk(
           DiskRead.of(find),
           find.token(),
-          find.log().hasRemotePart()
-              ? archive.find(find, findByTimestamp(find))
-              : findByTimestamp(find),
+          findByTimestamp(find),
           ListOffsetsResponse.failed(
               ErrorCode.OFFSET_NOT_AVAILABLE, find.notFound().currentLeader()));
     } else if (effect instanceof ReplicaEffect.ReadStreamAndRespond walk) {

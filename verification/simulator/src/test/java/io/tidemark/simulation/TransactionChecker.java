@@ -150,15 +150,9 @@ public final class TransactionChecker implements Workload {
     }
     long highWatermark = replica.core().highWatermark();
     long stable = log.lastStableOffset(highWatermark);
-    // A log that started within a transaction learns its true start with the leader's remote part.
-    boolean learnsOfDeletedStart =
-        log.hasRemotePart()
-            && log.localStartOffset() == log.endOffset()
-            && log.transactions().firstOpenOffset() < log.startOffset();
     check(
         stable <= highWatermark
             && (stable >= replica.seen.stable
-                || learnsOfDeletedStart
                 || highWatermark < replica.seen.stableAt
                 || wasUnclean(replica.partition)),
         LAST_STABLE_OFFSET_IS_VALID,

@@ -108,7 +108,6 @@ class RandomAdministrationTest {
       List<ActorSystem<Void>> nodes = Stream.of(1, 2, 3).map(kit::node).toList();
       kit.createTopic("plain", 2);
       kit.createTopic("compacted", 1, Map.of("cleanup-policy", "compact"));
-      kit.createTopic("tiered", 1, Map.of("remote.storage.enable", "true"));
       Stream.of(TopicName.JOURNAL, TopicName.LOCKS, TopicName.GROUPS, TopicName.TRANSACTIONS)
           .forEach(kit::awaitInSync);
       long before = liveBytes();

@@ -18,7 +18,6 @@ final class RandomFields implements FieldValues {
       List.of(
           "plain",
           "compacted",
-          "tiered",
           "new",
           TopicName.GROUPS,
           TopicName.TRANSACTIONS,

@@ -70,28 +70,20 @@ class SecondClusterTest {
             "tidemark.backup.url",
             dir.resolve("store").toString(),
             "tidemark.backup.upload-interval",
-            "1 s",
-            "tidemark.replication.retention-check-interval",
             "1 s");
     production = new LocalCluster(dir.resolve("production"), settings);
-    await(
-        production
-            .client()
-            .createTopic(
-                "orders",
-                1,
-                3,
-                Map.of("remote.storage.enable", "true", "local.retention.bytes", "0")));
+    await(production.client().createTopic("orders", 1, 3, Map.of()));
     records = production.records("orders", 1);
     await(records.write(100));
     String log = await(production.client().describeTopic("orders")).topicId() + "-0@1";
     production.awaitAssert(
         () ->
-            assertTrue(
+            assertEquals(
+                100,
                 assertDoesNotThrow(
                         () -> StorageInspection.open(production.directoryOf(1)).replayState(log))
                     .orElseThrow()
-                    .hasRemotePart()));
+                    .endOffset()));
     stopped = production.node(1).settings().config();
     production.crashAll();
     SelfHealingTest.copy(dir.resolve("production"), dir.resolve("snapshot"));
@@ -120,9 +112,7 @@ class SecondClusterTest {
 
   private static int fork(String... arguments) {
     return Main.execute(
-        Stream.concat(
-                Stream.of("quorum", "fork", "--force", "--backup", dir.resolve("store").toString()),
-                Stream.of(arguments))
+        Stream.concat(Stream.of("quorum", "fork", "--force"), Stream.of(arguments))
             .toArray(String[]::new));
   }
 
@@ -212,8 +202,6 @@ class SecondClusterTest {
   void a_forked_cluster_has_all_copied_records_and_takes_backups_under_a_new_cluster_id()
       throws IOException {
     String first = copyOf(1);
-    assertEquals(2, Main.execute("quorum", "fork", "--force", first), "it needs the store");
-    assertEquals(2, Main.execute("quorum", "fork", "--force", "--backup", own.toString(), first));
     assertEquals(0, fork(first, copyOf(2)));
     UUID cluster = DirectoryIdentity.read(Path.of(first)).clusterId().orElseThrow();
     assertEquals(0, fork("--into", cluster.toString(), copyOf(3)));

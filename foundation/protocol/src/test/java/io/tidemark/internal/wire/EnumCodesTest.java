@@ -20,7 +20,7 @@ class EnumCodesTest {
         EnumCodes::encode,
         EnumCodes::decodeIsolation);
     assertCodes(
-        List.of(Position.EARLIEST, Position.LATEST, Position.AT_TIME, Position.EARLIEST_LOCAL),
+        List.of(Position.EARLIEST, Position.LATEST, Position.AT_TIME),
         EnumCodes::encode,
         EnumCodes::decodePosition);
   }

@@ -1,7 +1,5 @@
 package io.tidemark.internal.archive.format;
 
-import io.tidemark.internal.log.LogEvent.RemotePartInstalled;
-import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.ExtensibleFields;
@@ -32,8 +30,8 @@ public record ObjectTrailer(
     List<Range> ranges,
     AbortedTransactionIndex aborted,
     long tombstonesRemovedBelow,
-    RemotePartInstalled state,
-    @Nullable RemotePartInstalled earliestState) {
+    LogSummary state,
+    @Nullable LogSummary earliestState) {
   private static final byte VERSION = 1;
   private static final int ENTRY_BYTES = 32;
 
@@ -89,8 +87,7 @@ public record ObjectTrailer(
   }
 
   private int stateBytes() {
-    return LogEventCodec.sizeOf(state)
-        + (earliestState == null ? 0 : LogEventCodec.sizeOf(earliestState));
+    return state.sizeInBytes() + (earliestState == null ? 0 : earliestState.sizeInBytes());
   }
 
   public ByteBuffer encode() {
@@ -115,9 +112,9 @@ public record ObjectTrailer(
       out.putLong(transaction.producerId()).putLong(transaction.firstOffset());
       out.putLong(transaction.markerOffset()).putLong(transaction.lastStableOffset());
     }
-    LogEventCodec.encode(trailer.state, out.putLong(trailer.tombstonesRemovedBelow));
+    trailer.state.encode(out.putLong(trailer.tombstonesRemovedBelow));
     if (trailer.earliestState != null) {
-      LogEventCodec.encode(trailer.earliestState, out);
+      trailer.earliestState.encode(out);
     }
   }
 
@@ -150,7 +147,7 @@ public record ObjectTrailer(
         List.copyOf(ranges),
         AbortedTransactionIndex.of(aborted),
         in.getLong(),
-        (RemotePartInstalled) LogEventCodec.decode(in),
-        in.hasRemaining() ? (RemotePartInstalled) LogEventCodec.decode(in) : null);
+        LogSummary.decode(in),
+        in.hasRemaining() ? LogSummary.decode(in) : null);
   }
 }

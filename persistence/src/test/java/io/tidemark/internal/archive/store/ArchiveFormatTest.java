@@ -10,13 +10,11 @@ import io.tidemark.internal.archive.CoveringObjects;
 import io.tidemark.internal.archive.ObjectPrefetcher;
 import io.tidemark.internal.archive.ObjectUpload;
 import io.tidemark.internal.archive.format.ArchivedObject;
-import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectTrailer;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.actor.LogSerializer;
 import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.record.ParsedBatches;
@@ -120,20 +118,6 @@ class ArchiveFormatTest {
     assertNull(ObjectName.parse(NAME.replace("-69", "-069")));
     assertNull(ObjectName.parse(NAME.replace("-69", "-69_5-0")));
     assertNull(ObjectName.parse(NAME.replace("-69", "-99999999999")));
-  }
-
-  @Test
-  void the_events_and_snapshots_of_a_tiered_log_survive_a_serialization_round_trip() {
-    LogEvent installed =
-        upload(new DirectoryObjectStore(dir)).buildInstallEvent(LogRange.of(log, 2));
-    LogEvent advanced = new LogEvent.LocalStartAdvanced(1);
-    LogSerializer serializer = new LogSerializer(null);
-
-    for (Object each :
-        List.of(installed, advanced, log.apply(advanced), LogState.EMPTY.apply(installed))) {
-      assertEquals(
-          each, serializer.fromBinary(serializer.toBinary(each), serializer.manifest(each)));
-    }
   }
 
   @Test

@@ -74,7 +74,6 @@ class StartupRestoreChangesTest {
             BACKUP,
             timeMs,
             RestoreState.TopicCopy.NONE,
-            /* tiers= */ false,
             /* fencedBelow= */ 0);
     return decide(BackupChanges.beginClusterRestore(OF_LEVEL_1, restore, RestoreOrigin.NONE));
   }

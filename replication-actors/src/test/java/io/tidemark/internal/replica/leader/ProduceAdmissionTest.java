@@ -119,8 +119,7 @@ class ProduceAdmissionTest {
             UNLIMITED,
             rules,
             /* internal= */ false,
-            /* compaction= */ null,
-            /* tiering= */ null));
+            /* compaction= */ null));
 
     long write = produce(Acks.NONE, ScenarioBatches.batchWithTimestamp(1));
 

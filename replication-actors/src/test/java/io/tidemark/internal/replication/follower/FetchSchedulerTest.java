@@ -9,7 +9,6 @@ import static io.tidemark.internal.replication.follower.FollowerCoreFixture.comm
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.fetchError;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.noRecords;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.recordAt;
-import static io.tidemark.internal.replication.follower.FollowerCoreFixture.tieredBelow;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.twoBatches;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -145,16 +144,6 @@ class FetchSchedulerTest {
   }
 
   @Test
-  void the_catch_up_turn_is_released_while_the_follower_reads_from_the_object_store() {
-    follower.startOutOfSync().respond(noRecords(LEADER_LOG_END));
-    assertThat(getsTurn("another replica")).isFalse();
-
-    follower.respond(tieredBelow(LEADER_LOG_END));
-
-    assertThat(getsTurn("another replica")).isTrue();
-  }
-
-  @Test
   void a_follower_that_fetches_ahead_is_ready_for_the_response_only_when_its_append_is_durable() {
     follower.startInSync();
 
@@ -176,7 +165,6 @@ class FetchSchedulerTest {
   }
 
   private static FetchResponse uploadedUpTo(long offset) {
-    return noRecords(LOG_END)
-        .with(new Archived(offset, offset, /* localStartOffset= */ 0, /* lastRemoteEpoch= */ -1));
+    return noRecords(LOG_END).with(new Archived(offset, offset));
   }
 }

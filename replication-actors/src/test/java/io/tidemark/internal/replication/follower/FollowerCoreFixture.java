@@ -11,7 +11,6 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.protocol.replica.FetchResponse.Archived;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.replica.ScenarioReplica;
 import io.tidemark.internal.replication.LogWriter;
@@ -86,14 +85,6 @@ final class FollowerCoreFixture {
     return noRecords(offset).withRecords(numberedBatch(EPOCH, offset, /* count= */ 1));
   }
 
-  /**
-   * Returns the response of a leader that has the records below this offset only in the object
-   * store.
-   */
-  static FetchResponse tieredBelow(long offset) {
-    return noRecords(offset).with(new Archived(offset, offset, offset, EPOCH));
-  }
-
   static FetchResponse fetchError(ErrorCode error) {
     return FetchResponse.failed(error, LEADER, EPOCH);
   }
@@ -152,11 +143,6 @@ final class FollowerCoreFixture {
 
   void respondTo(long requestId, FetchResponse response) {
     core.handleFetchResponse(requestId, response, step());
-  }
-
-  void failTrailerRead(String failure) {
-    core.handleTrailerRead(
-        last(ReplicaEffect.ReadTrailer.class).requestId(), /* event= */ null, failure, step());
   }
 
   void completeWrite() {

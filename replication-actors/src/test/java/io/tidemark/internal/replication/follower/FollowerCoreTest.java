@@ -8,7 +8,6 @@ import static io.tidemark.internal.replication.follower.FollowerCoreFixture.LOG_
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.committedLog;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.fetchError;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.recordAt;
-import static io.tidemark.internal.replication.follower.FollowerCoreFixture.tieredBelow;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.twoBatches;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -22,10 +21,8 @@ import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
-import io.tidemark.internal.replication.ReplicaEffect.Report;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
 import io.tidemark.internal.replication.ReplicaSettings;
-import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -98,19 +95,6 @@ class FollowerCoreTest {
 
     assertThat(restarted.writer.isBusy()).isTrue();
     assertThat(restarted.core.awaits(restarted.lastRequestId())).isFalse();
-  }
-
-  @Test
-  void failed_reads_from_the_object_store_are_retried_and_only_the_first_failure_is_logged() {
-    for (String failure : List.of("access denied", "connection refused")) {
-      follower.respond(tieredBelow(LOG_END + 1));
-      follower.failTrailerRead(failure);
-      assertThat(follower.core.trailerFailure()).isEqualTo(failure);
-      follower.advanceToDeadline();
-    }
-
-    assertThat(follower.all(Report.class)).hasSize(1);
-    assertThat(follower.last(Report.class).message()).contains("access denied");
   }
 
   @Test

@@ -7,7 +7,6 @@ import static io.tidemark.internal.replication.follower.FollowerCoreFixture.LEAD
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.LOG_END;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.fetchError;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.noRecords;
-import static io.tidemark.internal.replication.follower.FollowerCoreFixture.tieredBelow;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.twoBatches;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -73,11 +72,9 @@ class FollowerLogRulesTest {
             .with(
                 new Cleaned(
                     uncommitted, /* pass= */ 1, /* tombstonesRemovedBelow= */ 0, uncommitted));
-    FetchResponse tiered = noRecords(LOG_END).with(tieredBelow(uncommitted).archived());
 
     assertThat(FollowerLogRules.findInvalidOffset(deleted)).contains("log start");
     assertThat(FollowerLogRules.findInvalidOffset(compacted)).contains("above the high watermark");
-    assertThat(FollowerLogRules.findInvalidOffset(tiered)).contains("local start");
   }
 
   @Test

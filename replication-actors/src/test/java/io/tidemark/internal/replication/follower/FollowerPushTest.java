@@ -8,7 +8,6 @@ import static io.tidemark.internal.replication.follower.FollowerCoreFixture.comm
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.fetchError;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.noRecords;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.recordAt;
-import static io.tidemark.internal.replication.follower.FollowerCoreFixture.tieredBelow;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.twoBatches;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -79,17 +78,6 @@ class FollowerPushTest {
   void a_push_for_a_fetch_that_was_out_of_range_is_ignored() {
     follower.respond(fetchError(ErrorCode.OFFSET_OUT_OF_RANGE));
     follower.respond(OffsetsForLeaderEpochResponse.failed(ErrorCode.UNKNOWN_LEADER_EPOCH));
-    follower.advanceToDeadline();
-
-    follower.respondTo(firstFetch, recordAt(LOG_END));
-
-    assertThat(follower.writer.isBusy()).isFalse();
-  }
-
-  @Test
-  void a_push_for_a_fetch_that_was_referred_to_the_object_store_is_ignored() {
-    follower.respond(tieredBelow(LOG_END + 1));
-    follower.failTrailerRead("connection refused");
     follower.advanceToDeadline();
 
     follower.respondTo(firstFetch, recordAt(LOG_END));

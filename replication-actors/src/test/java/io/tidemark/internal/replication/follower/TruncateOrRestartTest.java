@@ -74,16 +74,6 @@ class TruncateOrRestartTest {
   }
 
   @Test
-  void a_divergence_in_the_object_store_restarts_the_log_and_discards_the_old_high_watermark() {
-    replica
-        .withHighWatermark(LAST_EPOCH_START)
-        .with(new LogEvent.LocalStartAdvanced(LAST_EPOCH_START));
-
-    assertThat(divergeAt(FIRST_BATCH_END, /* leaderStart= */ 0)).isEqualTo(restartAt(0));
-    assertThat(highWatermark.leader()).isZero();
-  }
-
-  @Test
   void truncating_only_uncommitted_records_is_logged_without_a_warning() {
     replica.withHighWatermark(LAST_EPOCH_START);
 

@@ -96,18 +96,6 @@ class LeaderCoreTest {
   }
 
   @Test
-  void
-      a_follower_gets_the_local_start_offset_instead_of_records_that_are_only_in_the_object_store() {
-    leader.commitUpTo(LOG_END);
-    leader.persist(new LogEvent.LocalStartAdvanced(FIRST_BATCH_END));
-
-    leader.replicate(followerFetch(/* offset= */ 0));
-
-    assertThat(leader.fetchResponse().sizeInBytes()).isZero();
-    assertThat(leader.fetchResponse().archived().localStartOffset()).isEqualTo(FIRST_BATCH_END);
-  }
-
-  @Test
   void a_consumer_can_be_redirected_to_the_broker_with_id_zero() {
     leader.redirectConsumersTo(0);
 

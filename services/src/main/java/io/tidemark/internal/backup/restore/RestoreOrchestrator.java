@@ -311,8 +311,7 @@ public final class RestoreOrchestrator {
     long wallClockMs = port.wallClockMs();
     port.offload(
         catalogs -> {
-          SelectedBackup selected =
-              SelectedBackup.select(request.task(), ownClusterId, settings.enabled(), catalogs);
+          SelectedBackup selected = SelectedBackup.select(request.task(), ownClusterId, catalogs);
           if (!selected.restore().coversWholeCluster()) {
             return new RestorePlan(selected, RestoreOrigin.NONE);
           }

@@ -42,11 +42,9 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
    * Selects the backup for a restore request. This method blocks.
    *
    * @param ownClusterId the ID of the restoring cluster
-   * @param hasStore whether that cluster has an object store for tiered records
    * @throws IllegalArgumentException if no backup matches, or backups of several clusters do
    */
-  static SelectedBackup select(
-      BackupTask task, UUID ownClusterId, boolean hasStore, BackupCatalogProvider catalogs) {
+  static SelectedBackup select(BackupTask task, UUID ownClusterId, BackupCatalogProvider catalogs) {
     BackupManifest manifest = chooseManifest(task, ownClusterId, catalogs.catalogAt(task.url()));
     RestoreState clusterRestore =
         new RestoreState(
@@ -55,7 +53,6 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
             manifest.backup(),
             task.timeMs(),
             RestoreState.TopicCopy.NONE,
-            hasStore,
             0);
     if (task.topic().isEmpty()) {
       return new SelectedBackup(manifest, clusterRestore);
@@ -83,7 +80,6 @@ public record SelectedBackup(BackupManifest manifest, RestoreState restore) {
             clusterRestore.backup(),
             clusterRestore.askedMs(),
             copy,
-            false,
             0));
   }
 

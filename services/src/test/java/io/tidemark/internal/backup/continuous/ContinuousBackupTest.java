@@ -205,7 +205,7 @@ class ContinuousBackupTest {
   void
       a_damaged_object_without_a_local_copy_is_kept_and_still_reported_after_a_controller_failover() {
     String object = uploadGarbage();
-    cluster.localStart = 1;
+    cluster.logStartOffset = 1;
     run(12_000, cluster);
     cluster.failOverController();
 

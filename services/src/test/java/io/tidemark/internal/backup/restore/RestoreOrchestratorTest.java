@@ -45,8 +45,7 @@ class RestoreOrchestratorTest {
   }
 
   private Backup chosen(BackupTask task) {
-    return SelectedBackup.select(
-            task, production.image.clusterId(), true, url -> production.catalog)
+    return SelectedBackup.select(task, production.image.clusterId(), url -> production.catalog)
         .manifest()
         .backup();
   }

@@ -125,10 +125,7 @@ public enum ClusterInvariant {
   /** A backup names the committed end offsets that all partitions had at the same instant. */
   BACKUP_SHOWS_ONE_INSTANT,
 
-  /**
-   * The object store has the right records for every tiered log and every backup that has not
-   * expired.
-   */
+  /** The object store has the right records for every backup that has not expired. */
   ARCHIVE_KEEPS_NEEDED_RECORDS,
 
   /**

@@ -1,6 +1,5 @@
 package io.tidemark.simulation.model;
 
-import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.record.RecordBatch;
 import java.util.HashMap;
 import java.util.List;
@@ -9,9 +8,9 @@ import java.util.TreeMap;
 
 /**
  * Remembers all batches of one simulated partition as their leaders originally wrote them. Replicas
- * compact and tier their logs at different times, so their stored bytes cannot be compared
- * directly. The simulator uses this class to map each replica's log back to the original batches,
- * and compares those.
+ * compact their logs at different times, so their stored bytes cannot be compared directly. The
+ * simulator uses this class to map each replica's log back to the original batches, and compares
+ * those.
  */
 public final class UncompactedBatches {
   /** By leader epoch and base offset. One epoch has only one batch at an offset. */
@@ -33,22 +32,6 @@ public final class UncompactedBatches {
     if (known.isEmpty() || known.lastEntry().getValue().nextOffset() <= batch.baseOffset()) {
       known.put(batch.baseOffset(), batch);
     }
-  }
-
-  /**
-   * Returns the original batches of a log, as selected by the offset ranges of its leader epochs.
-   */
-  public List<RecordBatch> of(LogState log) {
-    return log.epochs().entries().stream()
-        .flatMap(
-            epoch ->
-                epochs
-                    .get(epoch.epoch())
-                    .headMap(log.endOffsetFor(epoch.epoch()).endOffset())
-                    .values()
-                    .stream()
-                    .filter(it -> it.nextOffset() > epoch.startOffset()))
-        .toList();
   }
 
   /**

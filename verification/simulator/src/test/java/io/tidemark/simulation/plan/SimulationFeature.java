@@ -23,7 +23,7 @@ public enum SimulationFeature {
   /** Two releases of the state machines' code are deployed and rolled back. */
   RELEASES,
 
-  /** The clients' topics are compacted, unless they are tiered. */
+  /** The clients' topics are compacted. With {@link #ARCHIVE}, only some of them are. */
   COMPACTION,
   /** The nodes upload their logs to an object store that is sometimes slow or fails. */
   ARCHIVE,

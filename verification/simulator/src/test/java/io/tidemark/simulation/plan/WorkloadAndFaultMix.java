@@ -109,8 +109,8 @@ public record WorkloadAndFaultMix(
   }
 
   /**
-   * Returns whether logs may be compacted or tiered in this run, so that they no longer contain the
-   * batches that were written.
+   * Returns whether logs may be compacted or restored from trimmed objects in this run, so that
+   * they no longer contain the batches that were written.
    */
   public boolean rewritesLogs() {
     return has(SimulationFeature.COMPACTION)

@@ -14,19 +14,11 @@ import java.util.UUID;
  *     recognize a retry of the same request
  * @param copy the single topic to restore and its new name, or {@link TopicCopy#NONE} if the whole
  *     cluster is restored
- * @param tiers whether the old records of tiered topics stay in the object store instead of being
- *     downloaded to the replicas
  * @param fencedBelow producer IDs below this value were issued before the restore, so writes with
  *     them are rejected
  */
 public record RestoreState(
-    Phase phase,
-    String url,
-    Backup backup,
-    long askedMs,
-    TopicCopy copy,
-    boolean tiers,
-    long fencedBelow) {
+    Phase phase, String url, Backup backup, long askedMs, TopicCopy copy, long fencedBelow) {
 
   public static final RestoreState NONE =
       new RestoreState(
@@ -35,7 +27,6 @@ public record RestoreState(
           new Backup(new UUID(0, 0), /* id= */ 0, /* timeMs= */ 0),
           /* askedMs= */ 0,
           TopicCopy.NONE,
-          /* tiers= */ false,
           /* fencedBelow= */ 0);
 
   public static final String CANCELLED_TEXT =
@@ -95,6 +86,6 @@ public record RestoreState(
    * Returns a copy in the given phase, which rejects the producer IDs below {@code newFencedBelow}.
    */
   public RestoreState withPhase(Phase nextPhase, long newFencedBelow) {
-    return new RestoreState(nextPhase, url, backup, askedMs, copy, tiers, newFencedBelow);
+    return new RestoreState(nextPhase, url, backup, askedMs, copy, newFencedBelow);
   }
 }

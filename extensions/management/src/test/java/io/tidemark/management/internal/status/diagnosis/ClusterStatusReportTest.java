@@ -267,7 +267,7 @@ class ClusterStatusReportTest {
 
   @Test
   void a_replica_that_cannot_use_the_object_store_is_a_problem() {
-    var missing = new ArchiveStatus(50, "the object /backup/a is missing");
+    var missing = new ArchiveStatus("the object /backup/a is missing");
     reportNode(3, HEALTHY_DISK, caughtUpReplica(CompactionStatus.NONE, missing));
 
     assertOnly(Kind.OBJECT_STORE_FAILED, "topic 'orders': the object /backup/a is missing");
