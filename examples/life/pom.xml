@@ -49,6 +49,10 @@
       <artifactId>tidemark-management</artifactId>
     </dependency>
     <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-backup</artifactId>
+    </dependency>
+    <dependency>
       <groupId>com.lightbend.akka.management</groupId>
       <artifactId>akka-management_2.13</artifactId>
       <version>1.4.0</version>

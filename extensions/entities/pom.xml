@@ -71,6 +71,11 @@
         </dependency>
         <dependency>
           <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-backup</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
           <artifactId>tidemark-replication-actors</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>

@@ -68,6 +68,11 @@
         </dependency>
         <dependency>
           <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-backup</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
           <artifactId>tidemark-entities</artifactId>
           <version>${project.version}</version>
           <type>test-jar</type>

@@ -32,6 +32,11 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-backup</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-replication-actors</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
@@ -40,6 +45,13 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-services</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-backup</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
       <scope>test</scope>

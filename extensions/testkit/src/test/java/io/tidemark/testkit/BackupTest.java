@@ -15,6 +15,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RestoreOptions;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Backup;
@@ -119,7 +120,7 @@ class BackupTest {
   }
 
   private static EventStore journal(TidemarkTestKit kit) {
-    return new EventStore(Node.of(kit.node(1)).journal());
+    return new EventStore(Services.of(Node.of(kit.node(1))).journal());
   }
 
   /** Fails unless the entity has exactly the events before this one. */

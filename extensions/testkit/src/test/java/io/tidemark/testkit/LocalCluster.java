@@ -32,7 +32,7 @@ import org.awaitility.core.ConditionFactory;
 
 /** Three nodes in this JVM, with the ids 1 to 3, and a client beside them. Three more may join. */
 public final class LocalCluster implements AutoCloseable {
-  static final List<Integer> IDS = List.of(1, 2, 3);
+  public static final List<Integer> IDS = List.of(1, 2, 3);
   private static final int MAX_NODES = 6;
   private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
@@ -55,7 +55,7 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /** The caller starts the nodes. */
-  static LocalCluster notStarted(Path dir, Map<String, ?> settings) {
+  public static LocalCluster notStarted(Path dir, Map<String, ?> settings) {
     return new LocalCluster(dir, settings, List.of());
   }
 

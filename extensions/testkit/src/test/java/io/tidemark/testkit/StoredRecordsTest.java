@@ -5,6 +5,7 @@ import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.TidemarkAdmin;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
@@ -69,7 +70,7 @@ class StoredRecordsTest {
             .start()) {
       TidemarkAdmin admin = kit.client().admin();
       var people = Machines.get(kit.node(1)).init(PERSON);
-      EventStore journal = new EventStore(Node.of(kit.node(1)).journal());
+      EventStore journal = new EventStore(Services.of(Node.of(kit.node(1))).journal());
       SerializedPayload payload =
           new SerializedPayload(4, "", StandardCharsets.UTF_8.encode("ENTITY"));
       var event =

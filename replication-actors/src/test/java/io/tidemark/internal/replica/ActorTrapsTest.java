@@ -120,8 +120,7 @@ class ActorTrapsTest {
             broker.getRef(),
             PartitionId::toString,
             new RequestGate(Authorizer.ALLOW_ALL, partition -> ""),
-            null,
-            url -> null);
+            null);
     replica = kit.spawn(PartitionReplica.create(node, PARTITION));
   }
 

@@ -106,8 +106,7 @@ class LocalBrokerTest {
                     node.getRef(),
                     PartitionId::toString,
                     gate,
-                    null,
-                    url -> null),
+                    null),
                 PARTITION));
     lead(1);
     node.awaitAssert(

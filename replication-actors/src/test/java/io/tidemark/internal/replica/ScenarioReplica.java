@@ -6,7 +6,6 @@ import static io.tidemark.internal.replica.ScenarioBatches.records;
 import static io.tidemark.internal.replica.ScenarioBatches.storedBatch;
 
 import io.tidemark.common.Compression;
-import io.tidemark.internal.archive.ArchiveSettings;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.LogCompactor;
@@ -15,6 +14,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replica.leader.Uploads;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
@@ -36,7 +36,7 @@ public final class ScenarioReplica {
   public boolean isolated;
 
   /** Null without an object store. */
-  public ArchiveSettings archive;
+  public Uploads.Factory uploads;
 
   public ReplicaInput.DiskSpace diskSpace = new ReplicaInput.DiskSpace(Long.MAX_VALUE, null);
 
@@ -54,7 +54,7 @@ public final class ScenarioReplica {
   }
 
   public void newCore(PartitionId partition, ReplicaSettings settings) {
-    core = new ReplicaCore(id, partition, settings, throttle, archive);
+    core = new ReplicaCore(id, partition, settings, throttle, uploads);
     core.setDiskSpaceSource(() -> diskSpace);
     up = true;
     runningCompaction = null;

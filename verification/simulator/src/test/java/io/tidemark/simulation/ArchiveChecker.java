@@ -16,6 +16,7 @@ import io.tidemark.internal.archive.format.LogRange;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.upload.UploadScheduler;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;
@@ -24,6 +25,7 @@ import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.replica.leader.Uploads;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.follower.FollowerLogRules;
 import io.tidemark.simulation.engine.InvariantViolation;
@@ -124,6 +126,13 @@ public final class ArchiveChecker implements Workload {
               "memory:", 50 + sim.random.below(300), 86_400_000, 200 + sim.random.below(1_500));
     }
     return settings;
+  }
+
+  /**
+   * Returns the factory of the leaders' uploads, or null if this simulation has no object store.
+   */
+  Uploads.Factory uploads() {
+    return settings() == null ? null : UploadScheduler.factory(settings());
   }
 
   PartitionFolder folderOf(PartitionId id) {

@@ -7,6 +7,7 @@ import io.tidemark.internal.archive.ArchiveTask;
 import io.tidemark.internal.archive.MemoryStore;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.upload.ArchiveTaskCompleted;
 import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
@@ -68,13 +69,13 @@ final class SimulatedArchiver {
       writes.forEach(it -> sim.scheduler.add(sim.now + arrives, Kind.DISK, 0, "an object", it));
       if (!sim.faults.isHealed() && sim.random.happens(0.1)) {
         sim.coverage.count("store-answer-lost");
-        completeAfter(delay(), new ReplicaInput.ArchiveTaskCompleted(task, null, "no answer"));
+        completeAfter(delay(), new ArchiveTaskCompleted(task, null, "no answer"));
       } else {
-        completeAfter(arrives + 1, new ReplicaInput.ArchiveTaskCompleted(task, progress, null));
+        completeAfter(arrives + 1, new ArchiveTaskCompleted(task, progress, null));
       }
     } catch (ObjectStoreException | IllegalStateException e) {
       sim.coverage.count(e instanceof ObjectStoreException ? "upload-failed" : "upload-overtaken");
-      completeAfter(1, new ReplicaInput.ArchiveTaskCompleted(task, null, e.getMessage()));
+      completeAfter(1, new ArchiveTaskCompleted(task, null, e.getMessage()));
     }
   }
 

@@ -3,7 +3,7 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 import static java.util.concurrent.TimeUnit.HOURS;
 
-import io.tidemark.cluster.internal.node.CoordinatorKinds;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorCore;
 import io.tidemark.internal.coordinator.CoordinatorRuntime;
@@ -61,7 +61,7 @@ public final class SimulatedCoordinatorRuntime {
   SimulatedCoordinatorRuntime(SimulatedBroker broker) {
     this(
         broker,
-        new CoordinatorRuntime(broker.node().id, CoordinatorKinds.all(SETTINGS), 0),
+        new CoordinatorRuntime(broker.node().id, Services.coordinatorKinds(SETTINGS), 0),
         UnaryOperator.identity());
   }
 

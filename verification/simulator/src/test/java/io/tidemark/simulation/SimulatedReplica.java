@@ -4,6 +4,7 @@ import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.backup.upload.RunArchiveTask;
 import io.tidemark.internal.catalog.BackupLogReader;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -88,7 +89,7 @@ public final class SimulatedReplica {
             partition,
             sim.topology.replication(),
             broker.throttle(),
-            sim.archive.settings());
+            sim.archive.uploads());
     core.setDiskSpaceSource(() -> node.space);
     this.timer = new CoreTimer(node, partition, () -> handle(new ReplicaInput.TimePassed()));
   }
@@ -130,7 +131,7 @@ public final class SimulatedReplica {
           new BackupLogReader(
               sim.backups.catalogs(/* faulty= */ true), read.restoreToOpen(), partition);
     }
-    ReplicaInput.BackupRead result = ReplicaInput.BackupRead.of(read, restored);
+    ReplicaInput.BackupRead result = restored.execute(read);
     if (result.lost()) {
       throw new InvariantViolation(
           ARCHIVE_KEEPS_NEEDED_RECORDS,
@@ -220,7 +221,7 @@ public final class SimulatedReplica {
       persist(persist.event());
     } else if (effect instanceof ReplicaEffect.Send send) {
       sendRequest(send);
-    } else if (effect instanceof ReplicaEffect.RunArchiveTask use) {
+    } else if (effect instanceof RunArchiveTask use) {
       archive.run(use.task());
     } else if (effect instanceof ReplicaEffect.ReadBackup read) {
       readBackup(read);

@@ -31,7 +31,7 @@ import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 class DecodersTest {
   private static final String SECONDS = "tidemark.jazzer.seconds";
   private static final Path FROZEN =
-      ProjectTree.path("services/src/test/resources/formats/version-1.txt");
+      ProjectTree.path("extensions/services/src/test/resources/formats/version-1.txt");
   private static final List<byte[]> SAMPLES = new ArrayList<>();
 
   @BeforeAll

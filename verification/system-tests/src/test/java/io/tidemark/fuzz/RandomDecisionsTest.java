@@ -3,7 +3,7 @@ package io.tidemark.fuzz;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.cluster.internal.node.CoordinatorKinds;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.controller.ControllerCore;
@@ -75,7 +75,7 @@ class RandomDecisionsTest {
   private final Random random = new Random(RandomFields.seed());
   private final ControllerCore controller = new ControllerCore(ControllerSettings.DEFAULT);
   private final CoordinatorRuntime coordinators =
-      new CoordinatorRuntime(1, CoordinatorKinds.all(GroupSettings.DEFAULT), 0);
+      new CoordinatorRuntime(1, Services.coordinatorKinds(GroupSettings.DEFAULT), 0);
   private final Deque<CoordinatorRuntimeEffect> effects = new ArrayDeque<>();
   private final Map<PartitionId, ByteBuffer> firstBatches = new HashMap<>();
   private final List<Response> responses = new ArrayList<>();

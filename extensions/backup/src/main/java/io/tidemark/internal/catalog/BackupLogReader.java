@@ -17,6 +17,8 @@ import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.TransactionMarker;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.follower.FollowerLogRules;
 import io.tidemark.internal.replication.leader.PendingBatches;
 import java.nio.ByteBuffer;
@@ -146,6 +148,21 @@ public final class BackupLogReader {
     // records.
 
     return new Listing(backedUpRange, folder, found);
+  }
+
+  /**
+   * Executes a restoring replica's request for its log's next event, and returns the event or the
+   * failure. This blocks on the object store.
+   */
+  public ReplicaInput.BackupRead execute(ReplicaEffect.ReadBackup read) {
+    try {
+      return new ReplicaInput.BackupRead(read.requestId(), readNextEvent(read.log()), null, false);
+    } catch (ObjectStoreException e) {
+      return new ReplicaInput.BackupRead(
+          read.requestId(), null, e.getMessage(), e.isMissingOrDamaged());
+    } catch (RuntimeException e) {
+      return new ReplicaInput.BackupRead(read.requestId(), null, e.toString(), true);
+    }
   }
 
   /**

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assertions.fail;
 
 import io.tidemark.common.StorageMetrics;
-import io.tidemark.internal.journal.StateCheckpointFile;
 import io.tidemark.internal.journal.files.ManualExecutor;
 import io.tidemark.internal.journal.files.SimulatedDisk;
 import io.tidemark.internal.journal.files.SimulatedDisk.Op;
@@ -18,8 +17,6 @@ import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
 import io.tidemark.internal.journal.segment.SegmentFiles;
 import io.tidemark.internal.journal.segment.SegmentHeader;
 import io.tidemark.internal.journal.segment.WriteBufferPool;
-import io.tidemark.internal.stream.CheckpointWriter;
-import io.tidemark.internal.stream.StateCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -381,9 +378,8 @@ class WriteAheadLogTest {
   }
 
   @Test
-  void
-      failures_to_write_checkpoint_index_and_write_ahead_files_are_reported_as_background_failures()
-          throws IOException {
+  void failures_to_write_index_and_write_ahead_files_are_reported_as_background_failures()
+      throws IOException {
     BackgroundFailures failures = new BackgroundFailures(() -> 0);
     fixture.logs().reportFailuresTo(failures);
     writeAheadLog.reportFailuresTo(failures);
@@ -393,18 +389,10 @@ class WriteAheadLogTest {
     Files.createDirectories(blocked.resolve("obstacle"));
 
     SegmentLogFixture.delete(fixture.log("a"), 0);
-    new StateCheckpointFile(() -> blocked, failures)
-        .write(
-            new CheckpointWriter()
-                .finish(
-                    new StateCheckpoint.Origin(
-                        /* log= */ "", /* schema= */ "", /* offset= */ 1, /* leaderEpoch= */ 0)));
 
     assertEquals(
         List.of(
-            "Storing a checkpoint",
-            "Storing the index of a segment",
-            "The write-ahead file in " + ahead.resolve("writer")),
+            "Storing the index of a segment", "The write-ahead file in " + ahead.resolve("writer")),
         failures.current().stream().map(BackgroundFailures.Failure::work).toList());
   }
 }

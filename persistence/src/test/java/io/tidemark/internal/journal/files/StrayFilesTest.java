@@ -2,8 +2,6 @@ package io.tidemark.internal.journal.files;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.typesafe.config.ConfigFactory;
-import io.tidemark.internal.archive.store.ObjectStores;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,8 +11,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class StrayFilesTest {
   @Test
-  void listings_of_the_storage_and_of_a_backup_store_skip_stray_files(@TempDir Path root)
-      throws IOException {
+  void listings_of_the_storage_skip_stray_files(@TempDir Path root) throws IOException {
     Path folder = Files.createDirectory(root.resolve("log"));
     for (String name : List.of("1.seg", "._1.seg", ".DS_Store", "Thumbs.db", "desktop.ini")) {
       Files.createFile(folder.resolve(name));
@@ -22,7 +19,5 @@ class StrayFilesTest {
 
     assertThat(DurableFiles.list(folder)).containsExactly(folder.resolve("1.seg"));
     assertThat(DurableFiles.listFolders(folder)).isEmpty();
-    assertThat(ObjectStores.open(root.toString(), ConfigFactory.empty()).list("log/", "", 10))
-        .containsExactly("log/1.seg");
   }
 }

@@ -107,8 +107,7 @@ class BrokerActorTest {
                     image -> {},
                     moved -> {},
                     1,
-                    List.of(),
-                    (broker, request) -> {},
+                    (request, respond) -> {},
                     new RequestGate(Authorizer.ALLOW_ALL, partition -> ""),
                     rejected -> {})));
     broker.tell(new ControllerMoved(1, "host:1", controller.getRef()::tell));

@@ -12,7 +12,6 @@ import io.tidemark.internal.controller.node.NodeChanges;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Obstacle;
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
-import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.BrokerFixtures;
@@ -24,7 +23,6 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.AlterSettings;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ReportDisk;
-import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicRestored;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.lang.management.ManagementFactory;
@@ -716,39 +714,6 @@ class SelfHealingTest {
 
     assertEquals(2, cluster.state(orders).leader());
     assertThat(cluster.state(orders).leaderEpoch()).isGreaterThan(ForcedQuorumRecovery.EPOCH_LEAP);
-  }
-
-  @Test
-  void after_a_forced_recovery_from_metadata_of_an_unfinished_restore_the_longest_log_is_elected() {
-    succeeds(
-        new CreateTopic(
-            cluster.newTopicId(),
-            "orders",
-            /* partitions= */ 1,
-            /* replicationFactor= */ 2,
-            Map.of(),
-            List.of(List.of(1, 2)),
-            /* validateOnly= */ false));
-    PartitionId orders = cluster.image.partitionsOf("orders").get(0);
-    cluster.addVoters(1, 2, 3);
-    MetadataImage filling =
-        cluster.image.apply(cluster.image.nextOffset(), new TopicRestored(orders.topicId(), true));
-    cluster.image = ForcedQuorumRecovery.recover(filling, cluster.voters, 1);
-    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
-    cluster.restartCleanly(1, /* incarnation= */ 2);
-    cluster.restartCleanly(2, /* incarnation= */ 2);
-    cluster.setLogEnd(1, /* lastEpoch= */ 0, /* endOffset= */ 10);
-    cluster.setLogEnd(2, /* lastEpoch= */ 1, /* endOffset= */ 20);
-    cluster.tick();
-
-    cluster.send(
-        new ControllerInput.LocalDecision(
-            -1,
-            BackupChanges.openTopic(cluster.image.topicsByName().get("orders"), cluster.image)));
-    cluster.tick();
-    cluster.tick();
-
-    assertEquals(2, cluster.state(orders).leader());
   }
 
   @Test

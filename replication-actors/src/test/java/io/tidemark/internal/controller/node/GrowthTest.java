@@ -2,31 +2,22 @@ package io.tidemark.internal.controller.node;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.controller.healing.HealingSettings;
-import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
-import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
-import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.RestoreOrigin;
-import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -180,33 +171,6 @@ class GrowthTest {
     succeeds(new DrainBroker(3));
     settle();
     assertEquals(List.of(1, 2, 4), voters());
-  }
-
-  @Test
-  void a_topic_restored_on_a_single_node_regains_its_replication_factor_when_nodes_are_added() {
-    ControllerFixture old = ControllerFixture.withBrokers(1, 2, 3);
-    PartitionId id = new PartitionId(new UUID(99, 99), 0);
-    old.request(new CreateTopic(id.topicId(), "restored", 1, 3, Map.of()));
-    BackupManifest cut =
-        new BackupManifest(
-            new Backup(new UUID(1, 1), 1, 1),
-            old.image,
-            Map.of(id, new BackupManifest.PartitionRange(null, 0)));
-    decide(
-        changes -> {
-          UUID journal = cluster.image.topicsByName().get(TopicName.JOURNAL).id();
-          changes.add(new MetadataRecord.TopicDeleted(journal));
-          return new ControllerResponse.Done(ErrorCode.NONE);
-        });
-    decide(BackupChanges.beginClusterRestore(cut, RestoreState.NONE, RestoreOrigin.NONE));
-    decide(BackupChanges.completeEmptinessCheck(cut, true));
-    decide(BackupChanges.restoreNextBatch(cut, 1));
-    decide(BackupChanges.openTopic(cluster.image.topicsByName().get("restored"), cluster.image));
-    assertEquals(List.of(1), replicasOf("restored"));
-
-    start(2, 3);
-
-    assertEquals(Set.of(3), replicationFactors());
   }
 
   private void decide(MetadataDecision decision) {

@@ -2,7 +2,6 @@ package io.tidemark.internal.replica.leader;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
@@ -56,7 +55,7 @@ class HighWatermarkPauseTest {
 
     ByteBuffer epochs = pause.end(offsets).epochs();
 
-    assertEquals(BackupManifest.encodeEpochs(fixture.writer.log().epochs()), epochs);
+    assertEquals(ByteBuffer.allocate(12).putInt(LeaderFixture.EPOCH).putLong(0).flip(), epochs);
     assertEquals(2, highWatermarkAfterMs(0));
   }
 }

@@ -3,8 +3,6 @@ package io.tidemark.internal.replica.leader;
 import static io.tidemark.internal.replica.leader.LeaderFixture.B;
 import static io.tidemark.internal.replica.leader.LeaderFixture.EPOCH;
 import static io.tidemark.internal.replica.leader.LeaderFixture.MAX_BATCH_BYTES;
-import static io.tidemark.internal.replica.leader.UploadFixture.emptyStore;
-import static io.tidemark.internal.replica.leader.UploadFixture.uploadedUpTo;
 import static io.tidemark.internal.replica.model.ReplicaTopicConfig.UNLIMITED;
 import static io.tidemark.internal.replication.ReplicaScenario.PARTITION;
 import static io.tidemark.internal.time.Deadlines.NEVER;
@@ -13,7 +11,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.archive.ArchiveProgress;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
@@ -22,27 +19,20 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** How long a leader's deletions wait for followers and uploads, and what it reports about them. */
+/** How long a leader's deletions wait for followers, and what it reports about them. */
 class PendingDeletionsTest {
   private static final int RECORDS = 3;
   private static final int MAX_WAITING = 1_000;
   private static final long TIMEOUT_MS = 30_000;
 
   private final LeaderFixture fixture = new LeaderFixture(B);
-  private LogStartOffsetTracker tracker =
+  private final LogStartOffsetTracker tracker =
       new LogStartOffsetTracker(fixture.leader, fixture.isr, fixture.writer, /* uploads= */ null);
 
   @BeforeEach
   void commitRecords() {
     fixture.append(RECORDS);
     fixture.fetch(B, RECORDS);
-  }
-
-  private void useStore(ArchiveProgress content) {
-    var uploads = new UploadFixture(fixture);
-    uploads.list(content);
-    tracker =
-        new LogStartOffsetTracker(fixture.leader, fixture.isr, fixture.writer, uploads.scheduler);
   }
 
   private long deleteBefore(long offset) {
@@ -116,39 +106,9 @@ class PendingDeletionsTest {
   }
 
   @Test
-  void deleting_uploaded_records_causes_neither_a_warning_nor_a_retention_check() {
-    useStore(uploadedUpTo(1));
-
-    deleteBefore(1);
-
-    assertEquals(1, fixture.leader.startOffset());
-    assertThat(fixture.drain(ReplicaEffect.Report.class)).isEmpty();
-    assertThat(fixture.drain(ReplicaEffect.CheckRetention.class)).isEmpty();
-  }
-
-  @Test
-  void a_deletion_that_waits_for_an_upload_requests_a_retention_check_in_case_the_disk_is_full() {
-    useStore(uploadedUpTo(1));
-
-    deleteBefore(2);
-
-    assertEquals(1, fixture.leader.startOffset());
-    assertThat(fixture.drain(ReplicaEffect.CheckRetention.class)).hasSize(1);
-  }
-
-  @Test
   void retention_reports_the_deleted_offsets_once() {
     assertThat(expireAllRecords(/* diskNearlyFull= */ false))
         .anyMatch(it -> it.message().contains("0 to 2"));
     assertThat(expireAllRecords(/* diskNearlyFull= */ false)).isEmpty();
-  }
-
-  @Test
-  void retention_on_a_full_disk_warns_once_that_it_deletes_records_before_their_upload() {
-    useStore(emptyStore());
-
-    assertThat(expireAllRecords(/* diskNearlyFull= */ true))
-        .anyMatch(ReplicaEffect.Report::warning);
-    assertThat(expireAllRecords(/* diskNearlyFull= */ true)).isEmpty();
   }
 }

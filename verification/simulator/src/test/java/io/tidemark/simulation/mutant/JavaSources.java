@@ -18,11 +18,13 @@ final class JavaSources {
           root("persistence", "main"),
           root("replication-actors", "main"),
           root("services", "main"),
+          root("backup", "main"),
           root("machines", "main"),
           root("entities", "main"),
           root("client", "test"),
           root("replication-actors", "test"),
           root("services", "test"),
+          root("backup", "test"),
           root("simulator", "test"));
 
   record Source(Path root, Path file) {

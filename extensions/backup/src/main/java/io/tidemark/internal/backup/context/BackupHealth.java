@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup.context;
 
 import io.tidemark.common.Backup;
-import io.tidemark.internal.controller.recovery.BackupChanges;
+import io.tidemark.internal.backup.decision.BackupChanges;
 import io.tidemark.internal.protocol.metadata.BackupStatus;
 import java.util.EnumMap;
 import java.util.Map;

@@ -1,0 +1,102 @@
+package io.tidemark.internal.backup.actor;
+
+import akka.actor.DeadLetterSuppression;
+import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.internal.archive.ArchiveTask;
+import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.upload.ArchiveTaskCompleted;
+import io.tidemark.internal.clock.actor.ClusterClock;
+import io.tidemark.internal.log.compaction.BatchSource;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.LogAccess;
+import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Performs one replica's operations on the object store that holds backups and tiered records:
+ * uploading the log, and reading records that are no longer on the local disk. They run on the
+ * threads of {@link NodeObjectStore}, so a slow store cannot block replication, and their results
+ * return to the replica's actor as messages.
+ */
+final class ArchiveAccess {
+
+  /**
+   * The result of an upload, a listing or a read of the log's state, as an input for the replica.
+   *
+   * @param failure null unless a read of the disk or the store has failed
+   */
+  record TaskCompleted(ReplicaInput input, @Nullable Throwable failure)
+      implements ReplicaMessage.Local, DeadLetterSuppression {}
+
+  private final ActorContext<ReplicaMessage> context;
+  private final @Nullable NodeObjectStore archive;
+  private final PartitionId partition;
+  private final LogAccess log;
+  private volatile boolean closed;
+
+  /**
+   * Creates the access for the replica whose actor has this context.
+   *
+   * @param archive null on a node without a store
+   */
+  ArchiveAccess(
+      ActorContext<ReplicaMessage> context,
+      @Nullable NodeObjectStore archive,
+      PartitionId partition,
+      LogAccess log) {
+    this.context = context;
+    this.archive = archive;
+    this.partition = partition;
+    this.log = log;
+  }
+
+  /** Starts an upload or a listing of the partition's objects. */
+  void run(ArchiveTask task) {
+    NodeObjectStore store = archive;
+    if (store == null) {
+      throw new IllegalStateException("a node without an object store has no uploads");
+    }
+    ClusterClock clock = ClusterClock.get(context.getSystem());
+    BatchSource disk = log.sourceOf(task.log());
+    BatchSource source =
+        (from, limit, maxBytes) -> {
+          var batches = disk.read(from, limit, maxBytes);
+          if (closed) {
+            // Do not upload these batches, because the files may belong to a new replica of the
+            // partition by now.
+            throw new IllegalStateException("the replica has stopped");
+          }
+          return batches;
+        };
+    context.pipeToSelf(
+        store.upload(
+            () -> task.run(source, store.folderOf(partition), clock.timestampForExpiryMs())),
+        (progress, failure) ->
+            new TaskCompleted(
+                new ArchiveTaskCompleted(task, progress, reasonOf(failure)), failure));
+  }
+
+  private static @Nullable Throwable causeOf(Throwable failure) {
+    return failure instanceof CompletionException ? failure.getCause() : failure;
+  }
+
+  /**
+   * Describes a failure. For a store failure, this uses the outer message, because it names the
+   * object and the root cause may not.
+   */
+  private static @Nullable String reasonOf(@Nullable Throwable failure) {
+    if (failure == null) {
+      return null;
+    }
+    return causeOf(failure) instanceof ObjectStoreException storeFailure
+        ? storeFailure.getMessage()
+        : LogAccess.reasonOf(failure);
+  }
+
+  /** Makes running uploads fail at their next read of the log, because the replica has stopped. */
+  void close() {
+    closed = true;
+  }
+}
