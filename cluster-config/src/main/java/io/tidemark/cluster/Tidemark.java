@@ -9,6 +9,7 @@ import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
 import com.typesafe.config.Config;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.cluster.internal.node.Node;
@@ -63,7 +64,7 @@ public final class Tidemark implements Extension {
 
   private Tidemark(Node node) {
     this.node = node;
-    this.failovers = new Failovers(node.failovers());
+    this.failovers = new Failovers(FailoverHistory.of(node.system()));
     FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(node.system());
     // On a new thread, because the failure may have blocked any dispatcher.
     failureMonitor

@@ -40,6 +40,7 @@ final class SettingsTables {
       List.of(
           "akka.actor.serialization-bindings",
           "tidemark.control-messages",
+          "tidemark.modules",
           "tidemark.settings-checks");
 
   private record Setting(String path, ConfigValue value) {

@@ -60,7 +60,7 @@ class FailingActorsTest {
 
   static List<String> restarted() {
     return List.of(
-        "tidemark/broker/coordinators",
+        "tidemark-coordinators",
         "tidemark-standby-.*",
         "tidemark-replicas",
         "tidemark-join",

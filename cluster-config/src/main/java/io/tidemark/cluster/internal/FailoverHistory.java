@@ -1,5 +1,9 @@
 package io.tidemark.cluster.internal;
 
+import akka.actor.AbstractExtensionId;
+import akka.actor.ClassicActorSystemProvider;
+import akka.actor.ExtendedActorSystem;
+import akka.actor.Extension;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -11,7 +15,15 @@ import java.util.List;
  * a failed node moved to other nodes. It keeps totals and the last 100 entries for monitoring. This
  * class is thread-safe.
  */
-public final class FailoverHistory {
+public final class FailoverHistory implements Extension {
+  private static final AbstractExtensionId<FailoverHistory> ID =
+      new AbstractExtensionId<>() {
+        @Override
+        public FailoverHistory createExtension(ExtendedActorSystem system) {
+          return new FailoverHistory();
+        }
+      };
+
   /** One failover. The public type {@code Failover} describes the components. */
   public record Entry(
       Instant at,
@@ -27,7 +39,10 @@ public final class FailoverHistory {
   private long count;
   private Duration totalDowntime = Duration.ZERO;
 
-  public FailoverHistory() {}
+  /** Returns the history of this actor system's node, which the module {@code entities} fills. */
+  public static FailoverHistory of(ClassicActorSystemProvider system) {
+    return ID.get(system);
+  }
 
   /** Adds a failover to the totals and to the recent entries. */
   public synchronized void add(Entry failover) {

@@ -17,6 +17,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.Transactional;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
@@ -349,7 +350,8 @@ public final class Outbox {
     return Source.completionStage(
             compactionLimits
                 .setForAllPartitions(0)
-                .thenCompose(limitsSet -> Node.of(log.system()).whenSideEffectsAllowed())
+                .thenCompose(
+                    limitsSet -> Services.of(Node.of(log.system())).whenSideEffectsAllowed())
                 .thenCompose(released -> log.client()))
         .mapError(CompletionException.class, FailureCauses::unwrap)
         .flatMapConcat(client -> compactionLimits.followCommits(publish(client, producer)));

@@ -22,6 +22,7 @@ import akka.persistence.state.javadsl.DurableStateUpdateStore;
 import akka.serialization.AsyncSerializerWithStringManifestCS;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import java.time.Duration;
@@ -191,7 +192,8 @@ class JournalPluginTest {
         written,
         all(tenantQueries().currentEventsByTag("shop", Offset.noOffset()).map(it -> it.event())));
     assertMessageContains(
-        failureOf(Node.of(system).journals().of(new JournalTopic(TOPIC, 2)).readHead(0, "")),
+        failureOf(
+            Services.of(Node.of(system)).journals().of(new JournalTopic(TOPIC, 2)).readHead(0, "")),
         "partitions = 2",
         "has 1");
   }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalReplicaStatus;
@@ -51,7 +52,7 @@ class JournalRestartTest {
   }
 
   private static long sum(Node node, ToLongFunction<JournalReplicaStatus> part) {
-    return node.standbys().status().stream()
+    return Services.of(node).standbys().status().stream()
         .mapToLong(it -> part.applyAsLong((JournalReplicaStatus) it.state()))
         .sum();
   }
@@ -62,7 +63,7 @@ class JournalRestartTest {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SharedNode.SETTINGS).start()) {
       Node before = Node.of(kit.node(1));
-      EventStore store = new EventStore(before.journal());
+      EventStore store = new EventStore(Services.of(before).journal());
       Source.range(1, ENTITIES)
           .mapAsyncUnordered(2_000, it -> write(store, it).thenApply(done -> it))
           .run(kit.node(1))
@@ -71,10 +72,10 @@ class JournalRestartTest {
       // This snapshot is large enough to make its partition write a checkpoint.
       SerializedPayload large = new SerializedPayload(4, "", ByteBuffer.allocate(17 << 20));
       result(
-          new SnapshotStore(before.journal())
+          new SnapshotStore(Services.of(before).journal())
               .save("E|1", new SnapshotStore.Snapshot(1, 0, large, Optional.empty())));
       PartitionId partition =
-          before
+          Services.of(before)
               .journal()
               .partitions()
               .get(JournalTopic.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of("E|1")));
@@ -94,7 +95,9 @@ class JournalRestartTest {
           .atMost(Duration.ofMinutes(5))
           .until(() -> sum(after, JournalReplicaStatus::streams) == ENTITIES + 1);
       var loaded =
-          result(new SnapshotStore(after.journal()).load("E|1", JournalRecord.SnapshotRange.ALL));
+          result(
+              new SnapshotStore(Services.of(after).journal())
+                  .load("E|1", JournalRecord.SnapshotRange.ALL));
 
       long bytes = sum(after, JournalReplicaStatus::indexBytes);
       System.out.printf(

@@ -11,6 +11,7 @@ import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.ActorSpawner;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
@@ -64,7 +65,8 @@ public final class Locks implements Extension {
       new ExtensionId<>() {
         @Override
         public Locks createExtension(ActorSystem<?> system) {
-          return new Locks(system, Machines.get(system), Node.of(system).whenSideEffectsAllowed());
+          return new Locks(
+              system, Machines.get(system), Services.of(Node.of(system)).whenSideEffectsAllowed());
         }
       };
 

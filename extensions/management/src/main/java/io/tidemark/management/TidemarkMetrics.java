@@ -277,7 +277,7 @@ public final class TidemarkMetrics implements MeterBinder {
   private void bindFailovers(MeterRegistry registry) {
     FunctionTimer.builder(
             "tidemark.entities.failovers",
-            node.failovers(),
+            FailoverHistory.of(node.system()),
             FailoverHistory::count,
             history -> history.totalDowntime().toNanos(),
             TimeUnit.NANOSECONDS)
@@ -308,6 +308,9 @@ public final class TidemarkMetrics implements MeterBinder {
         "entities.last.failover." + name,
         description + " in the last failover",
         self ->
-            self.failovers().recent().stream().mapToDouble(value).findFirst().orElse(Double.NaN));
+            FailoverHistory.of(self.system()).recent().stream()
+                .mapToDouble(value)
+                .findFirst()
+                .orElse(Double.NaN));
   }
 }

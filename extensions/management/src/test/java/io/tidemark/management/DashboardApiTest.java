@@ -24,6 +24,7 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
@@ -327,7 +328,7 @@ class DashboardApiTest {
   void the_events_of_an_entity_are_paginated_and_counted_in_the_journal_metrics() throws Exception {
     MeterRegistry registry = new SimpleMeterRegistry();
     new TidemarkMetrics(node).bindTo(registry);
-    EventStore store = new EventStore(Node.of(node.system()).journal());
+    EventStore store = new EventStore(Services.of(Node.of(node.system())).journal());
     SerializedPayload paid = new SerializedPayload(1, "Paid", UTF_8.encode("{}"));
     List<StoredEvent> events =
         LongStream.rangeClosed(1, 150)
@@ -395,8 +396,7 @@ class DashboardApiTest {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new TidemarkMetrics(node).bindTo(registry);
 
-    Node.of(node.system())
-        .failovers()
+    FailoverHistory.of(node.system())
         .add(
             new FailoverHistory.Entry(
                 Instant.now(),

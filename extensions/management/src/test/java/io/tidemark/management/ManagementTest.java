@@ -17,6 +17,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalPartitions;
@@ -230,7 +231,7 @@ class ManagementTest {
   /** One projection lacks two events from an hour ago, and the other 15 records of "orders". */
   private static void storeLaggingProjections() {
     JournalTopic topic = new JournalTopic(TopicName.JOURNAL, 1);
-    JournalPartitions journal = Node.of(TIDEMARK.node(1)).journals().of(topic);
+    JournalPartitions journal = Services.of(Node.of(TIDEMARK.node(1))).journals().of(topic);
     EventStore events = new EventStore(journal);
     var payload = new SerializedPayload(4, "", ByteBuffer.allocate(1));
     long written = System.currentTimeMillis() - Duration.ofHours(1).toMillis();

@@ -585,7 +585,13 @@ public enum ErrorCode {
    * The database or persistence plugin on the other side of a journal migration has failed. The
    * data that was copied is kept. Fix the cause, and run the migration again.
    */
-  EXTERNAL_JOURNAL_FAILED(1067, false);
+  EXTERNAL_JOURNAL_FAILED(1067, false),
+
+  /**
+   * A consumer group or a transaction needs the module {@code tidemark-services}, which the nodes
+   * lack. The request had no effect. Add that dependency to the application of each node.
+   */
+  SERVICES_MISSING(1068, false);
 
   /** Where Tidemark's own codes begin, far above any code that Kafka is likely to use. */
   static final int FIRST_TIDEMARK_CODE = 1_000;

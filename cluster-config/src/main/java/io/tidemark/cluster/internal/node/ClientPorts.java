@@ -30,7 +30,7 @@ import java.util.function.Function;
  * traffic on both ports counts towards the same quotas. The ports are bound early, so that the
  * broker can tell the controller their port numbers, but handle requests only after {@link #serve}.
  */
-final class ClientPorts {
+public final class ClientPorts {
   private final Config config;
   private final FatalFailureMonitor failureMonitor;
   private final BackgroundFailures failures;
@@ -70,7 +70,8 @@ final class ClientPorts {
     return kafkaPort.map(ClientPort::address).orElse("");
   }
 
-  Optional<CertificateExpiry> kafkaCertificateExpiry() {
+  /** Returns when the certificate of the port for Kafka's clients expires, if it has one. */
+  public Optional<CertificateExpiry> kafkaCertificateExpiry() {
     return kafkaPort.flatMap(ClientPort::certificateExpiry);
   }
 

@@ -17,6 +17,7 @@ import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.ScannedRecord;
@@ -131,7 +132,7 @@ class MachineTopicsTest {
   @Test
   void skip_event_command_accepts_only_the_journal_event_on_which_the_outbox_failed() {
     SkippedEventStore skips =
-        new SkippedEventStore(Node.of(TIDEMARK.node(1)).journal(), "outbox/o");
+        new SkippedEventStore(Services.of(Node.of(TIDEMARK.node(1))).journal(), "outbox/o");
     ScannedRecord write =
         new ScannedRecord(
             StreamId.Kind.EVENTS.of("A|a & b"),
@@ -273,7 +274,7 @@ class MachineTopicsTest {
   }
 
   private static boolean hasDeliveredAll(MachineType<?, ?> type) {
-    return Node.of(TIDEMARK.node(1)).standbys().status().stream()
+    return Services.of(Node.of(TIDEMARK.node(1))).standbys().status().stream()
         .filter(standby -> standby.leads() && standby.topic().equals(type.topic()))
         .anyMatch(standby -> ((MachinesStatus) standby.state()).messages().pending() == 0);
   }

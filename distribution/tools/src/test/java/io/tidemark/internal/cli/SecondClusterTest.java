@@ -19,6 +19,7 @@ import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.cli.admin.SelfHealingTest;
 import io.tidemark.internal.inspect.StorageInspection;
@@ -222,7 +223,11 @@ class SecondClusterTest {
       staging.awaitInSync("orders");
       var releases =
           Stream.of(1, 2, 3)
-              .map(id -> Node.of(staging.node(id)).whenSideEffectsAllowed().toCompletableFuture())
+              .map(
+                  id ->
+                      Services.of(Node.of(staging.node(id)))
+                          .whenSideEffectsAllowed()
+                          .toCompletableFuture())
               .toList();
       releases.forEach(it -> assertFalse(it.isDone(), "outboxes and elections must wait"));
       await(staging.client().admin().backups().finishRestore());

@@ -9,6 +9,7 @@ import akka.projection.RunningProjection;
 import akka.projection.StatusObserver;
 import akka.projection.internal.InternalProjectionState;
 import akka.projection.internal.ProjectionSettings;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.dispatch.FailureCauses;
 import java.util.concurrent.CompletableFuture;
@@ -72,7 +73,7 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
                   if (instance.isPaused()) {
                     return CompletableFuture.completedFuture(true);
                   }
-                  return Node.of(system)
+                  return Services.of(Node.of(system))
                       .whenSideEffectsAllowed()
                       .thenCompose(released -> writer.open());
                 })

@@ -16,7 +16,7 @@
  *   <li>its requests in the module {@code protocol}: a {@code ForwardedRequest} and a {@code
  *       ReplicaResponse}, each registered in {@code WireCodec};
  *   <li>its topic's name in {@code TopicName.INTERNAL};
- *   <li>an entry in the node's {@code CoordinatorKinds}.
+ *   <li>an entry in {@code Services.coordinatorKinds}.
  * </ul>
  */
 package io.tidemark.internal.coordinator;

@@ -21,6 +21,7 @@ import akka.remote.artery.QuarantinedEvent;
 import akka.remote.artery.ThisActorSystemQuarantinedEvent;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.internal.lease.ClusterMembershipView;
@@ -231,7 +232,7 @@ final class FailoverActor extends AbstractActorWithTimers {
     gate.setReadyMembers(core.readyMemberAddresses(view));
     durations
         .drainCompleted()
-        .forEach(it -> FailoverReporter.report(it, startedNode().failovers()));
+        .forEach(it -> FailoverReporter.report(it, FailoverHistory.of(startedNode().system())));
   }
 
   /**

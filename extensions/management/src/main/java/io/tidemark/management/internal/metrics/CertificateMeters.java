@@ -24,7 +24,7 @@ public final class CertificateMeters {
    */
   public static void bind(MeterRegistry registry, Node node) {
     bindPort(registry, "node", () -> TlsFileWatcher.expiryIn(node.system().classicSystem()));
-    bindPort(registry, "kafka", node::kafkaCertificateExpiry);
+    bindPort(registry, "kafka", node.clientPorts()::kafkaCertificateExpiry);
   }
 
   private static void bindPort(

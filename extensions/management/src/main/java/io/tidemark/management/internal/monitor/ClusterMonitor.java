@@ -7,6 +7,7 @@ import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -225,7 +226,7 @@ public final class ClusterMonitor implements Extension {
   }
 
   private List<EntityFailoverEvent> recentFailovers() {
-    return node.failovers().recent().stream()
+    return FailoverHistory.of(node.system()).recent().stream()
         .map(
             failover ->
                 new EntityFailoverEvent(

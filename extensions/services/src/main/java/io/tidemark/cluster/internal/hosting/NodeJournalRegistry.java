@@ -2,6 +2,7 @@ package io.tidemark.cluster.internal.hosting;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
+import io.tidemark.cluster.internal.NodeContext;
 import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.internal.broker.access.BrokerApi;
@@ -38,23 +39,13 @@ public final class NodeJournalRegistry implements NodeObserver {
   private final Map<JournalTopic, NodeJournal> journals = new ConcurrentHashMap<>();
   private final Set<String> hostedTopics = ConcurrentHashMap.newKeySet();
 
-  /**
-   * Creates a registry that hosts no journals yet.
-   *
-   * @param registered completes when the controller has accepted this node. Until then, the node's
-   *     metadata may lack a topic that exists
-   */
-  public NodeJournalRegistry(
-      ActorSystem<?> system,
-      TidemarkSettings settings,
-      BrokerApi broker,
-      StandbyHost standbys,
-      CompletionStage<?> registered) {
-    this.system = system;
-    this.settings = settings;
-    this.broker = broker;
+  /** Creates a registry that hosts no journals yet. */
+  NodeJournalRegistry(NodeContext node, StandbyHost standbys) {
+    this.system = node.system();
+    this.settings = node.settings();
+    this.broker = node.broker();
     this.standbys = standbys;
-    this.registered = registered;
+    this.registered = node.registered();
   }
 
   /**

@@ -6,12 +6,12 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import io.tidemark.client.internal.session.SessionClient;
 import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.cluster.internal.NodeContext;
 import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.internal.coordinator.actor.StandbyInbox;
 import io.tidemark.internal.dispatch.Trampoline;
 import io.tidemark.internal.journal.LocalStorage;
-import io.tidemark.internal.journal.StateCheckpointFile;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -93,7 +93,7 @@ public final class StandbyHost implements NodeObserver {
       AtomicReference<@Nullable StandbyStatus> lastStatus) {}
 
   private final ActorSystem<?> system;
-  private final HostingContext node;
+  private final NodeContext node;
   private final ClusterNodes nodes;
   private final Map<String, HostedTopic> hostedTopics = new HashMap<>();
   private final Map<PartitionId, RunningStandby> runningStandbys = new ConcurrentHashMap<>();
@@ -108,8 +108,8 @@ public final class StandbyHost implements NodeObserver {
    */
   private final boolean replicasWriteFiles;
 
-  public StandbyHost(ActorSystem<?> system, HostingContext node) {
-    this.system = system;
+  public StandbyHost(NodeContext node) {
+    this.system = node.system();
     this.node = node;
     this.replicasWriteFiles =
         system.settings().config().getString("tidemark.replication.flush").equals("os");
@@ -118,10 +118,10 @@ public final class StandbyHost implements NodeObserver {
     this.initialLoad =
         new InitialLoadTracker(
             node.brokerId(),
-            it -> node.replicas().status(it, null, false).endOffset(),
+            it -> node.localReplicas().status(it, null, false).endOffset(),
             this::appliedOffset);
-    node.replicas().setLoadedPartitions(this::loadedPartitions);
-    node.replicas().setPartitionsWithExternalCalls(this::partitionsWithExternalCalls);
+    node.localReplicas().setLoadedPartitions(this::loadedPartitions);
+    node.localReplicas().setPartitionsWithExternalCalls(this::partitionsWithExternalCalls);
   }
 
   /**
@@ -240,11 +240,11 @@ public final class StandbyHost implements NodeObserver {
             node.brokerId(),
             firstRequestId -> new Standby(standbySetup, firstRequestId, System::nanoTime),
             this::sendToLocalReplica,
-            node.remoteReplicas(),
+            node.peers(),
             (request, respond) -> {
               throw new IllegalArgumentException("a standby does not ask the controller");
             },
-            node.replicas()::limitCompaction);
+            node.localReplicas()::limitCompaction);
     ActorRef<CoordinatorRuntimeActor.Command> actor;
     try {
       actor =
@@ -255,7 +255,7 @@ public final class StandbyHost implements NodeObserver {
     } catch (IllegalStateException terminating) {
       return null;
     }
-    node.replicas()
+    node.localReplicas()
         .attachStandby(partition, (request, respond) -> inbox.offer(request, respond, actor));
     return new RunningStandby(inbox, actor, lastStatus);
   }
@@ -266,7 +266,7 @@ public final class StandbyHost implements NodeObserver {
    * before the next handler runs, so a blocking handler cannot hold up the replica.
    */
   private void sendToLocalReplica(ReplicaRequest<?> request, Consumer<Response> respond) {
-    Runnable send = () -> node.replicas().send(request, /* internal= */ true, respond::accept);
+    Runnable send = () -> node.localReplicas().send(request, /* internal= */ true, respond::accept);
     boolean isLarge =
         request instanceof ProduceRequest produce
             && produce.batches().remaining() > MAX_INLINE_APPEND_BYTES;
@@ -351,7 +351,7 @@ public final class StandbyHost implements NodeObserver {
   private void stopStandby(PartitionId partition) {
     RunningStandby standby = runningStandbys.remove(partition);
     if (standby != null) {
-      node.replicas().detachStandby(partition);
+      node.localReplicas().detachStandby(partition);
       standby.actor().tell(new CoordinatorRuntimeActor.Stop());
       standby.inbox().close();
     }

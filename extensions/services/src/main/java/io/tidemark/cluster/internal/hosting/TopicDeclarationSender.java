@@ -1,6 +1,7 @@
 package io.tidemark.cluster.internal.hosting;
 
 import akka.actor.typed.ActorSystem;
+import io.tidemark.cluster.internal.NodeContext;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
@@ -34,7 +35,7 @@ final class TopicDeclarationSender {
   private static final int REJECTIONS_BEFORE_WARNING = 40;
 
   private final ActorSystem<?> system;
-  private final HostingContext node;
+  private final NodeContext node;
   private final TopicDeclaration declaration;
   private final Host host;
   private final AtomicLong consecutiveRejections = new AtomicLong();
@@ -42,7 +43,7 @@ final class TopicDeclarationSender {
   private boolean isRequestInFlight;
   private boolean isListedAsHost;
 
-  TopicDeclarationSender(ActorSystem<?> system, HostingContext node, TopicDeclaration declaration) {
+  TopicDeclarationSender(ActorSystem<?> system, NodeContext node, TopicDeclaration declaration) {
     this.system = system;
     this.node = node;
     this.declaration = declaration;
@@ -65,7 +66,7 @@ final class TopicDeclarationSender {
       int replicationFactor =
           Math.min(
               ReplicaCount.MIN_FAULT_TOLERANT,
-              Math.max(node.expectedVoterCount().getAsInt(), image.activeBrokers().size()));
+              Math.max(node.expectedVoterCount(), image.activeBrokers().size()));
       CreateTopic topic =
           new CreateTopic(
               UUID.randomUUID(),

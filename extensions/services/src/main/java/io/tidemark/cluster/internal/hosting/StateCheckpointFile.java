@@ -1,5 +1,6 @@
-package io.tidemark.internal.journal;
+package io.tidemark.cluster.internal.hosting;
 
+import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.journal.files.DurableFiles;
 import io.tidemark.internal.stream.CheckpointStore;
 import io.tidemark.internal.stream.StateCheckpoint;

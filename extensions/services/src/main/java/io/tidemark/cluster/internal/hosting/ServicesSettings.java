@@ -1,0 +1,41 @@
+package io.tidemark.cluster.internal.hosting;
+
+import com.typesafe.config.Config;
+import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.settings.SettingsCheck;
+import io.tidemark.internal.settings.SettingsReader;
+import java.time.Duration;
+import java.util.Set;
+
+/**
+ * The settings of a node's {@link Services}.
+ *
+ * @param retiredMachineTypes the state machine types that this node may have run before, but that
+ *     its readiness does not wait for
+ */
+record ServicesSettings(GroupSettings groups, Set<String> retiredMachineTypes) {
+  /** Reports a wrong setting before the node has started anything. */
+  static final class Check implements SettingsCheck {
+    @Override
+    public void validate(Config config, ClassLoader classLoader) {
+      from(config);
+    }
+  }
+
+  /**
+   * Reads and validates the settings.
+   *
+   * @throws IllegalArgumentException with a wrong setting's path, its value and the allowed values
+   */
+  static ServicesSettings from(Config config) {
+    SettingsReader reader = new SettingsReader(config);
+    long offsetsRetentionMs =
+        reader.getMillis(
+            "tidemark.groups.offsets-retention", Duration.ofMinutes(1), Duration.ofDays(36_500));
+    return new ServicesSettings(
+        GroupSettings.DEFAULT.withOffsetsRetention(offsetsRetentionMs),
+        Set.copyOf(
+            reader.getStringList(
+                "tidemark.retired-machine-types", "a list of names of state machine types")));
+  }
+}
