@@ -396,8 +396,7 @@ class DashboardApiTest {
     PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
     new TidemarkMetrics(node).bindTo(registry);
 
-    Node.of(node.system())
-        .failovers()
+    FailoverHistory.of(node.system())
         .add(
             new FailoverHistory.Entry(
                 Instant.now(),

@@ -1,8 +1,9 @@
-package io.tidemark.internal.stream;
+package io.tidemark.cluster.internal.hosting;
 
+import io.tidemark.internal.stream.StateCheckpoint;
+import io.tidemark.internal.stream.CheckpointWriter;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidemark.internal.journal.StateCheckpointFile;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.nio.file.Files;
