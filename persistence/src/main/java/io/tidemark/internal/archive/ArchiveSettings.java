@@ -1,8 +1,7 @@
 package io.tidemark.internal.archive;
 
 /**
- * Configures where and how often partition leaders upload their records for backups and tiered
- * storage.
+ * Configures where and how often partition leaders upload their records for backups.
  *
  * @param url the location of the object store, such as a shared directory or an {@code s3://} URL
  * @param uploadIntervalMs how long a leader collects committed records before it uploads them. An

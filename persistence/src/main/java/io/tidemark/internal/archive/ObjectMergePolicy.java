@@ -9,8 +9,8 @@ import java.util.List;
 
 /**
  * Chooses which small, adjacent objects of a partition {@link ObjectMergePass} merges in the object
- * store. The policy is size-tiered: it waits for several objects of similar size, so that a large
- * object is not rewritten whenever a small one follows it.
+ * store. The policy waits for several objects of similar size, so that a large object is not
+ * rewritten whenever a small one follows it.
  *
  * <p>Invariant: a merged object has at least {@code minObjects / 2} times the size of its largest
  * source. With the default of 8 objects, each merge thus at least quadruples the size, which keeps
@@ -19,7 +19,7 @@ import java.util.List;
  * @param minObjects the minimum number of objects in one merge
  * @param maxBytes the maximum size of a merged object's batches
  * @param periodMs objects are merged only if they were uploaded in the same time window of this
- *     length, because retention deletes whole objects
+ *     length, because an object that has expired only in part must be rewritten
  */
 public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
   private static final int MIN_OBJECTS = 8;
@@ -31,8 +31,9 @@ public record ObjectMergePolicy(int minObjects, long maxBytes, long periodMs) {
   private static final int MAX_ENDS_LENGTH = 140;
 
   /**
-   * Returns the policy for a topic's retention limits, where a negative limit means unlimited.
-   * Retention deletes whole objects, so a merged object may cover only a small share of each limit.
+   * Returns the policy for a topic's retention limits, where a negative limit means unlimited. An
+   * object that has expired only in part must be rewritten, so a merged object may cover only a
+   * small share of each limit.
    */
   public static ObjectMergePolicy forRetention(long retentionBytes, long retentionMs) {
     return new ObjectMergePolicy(

@@ -8,8 +8,6 @@ import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectName.End;
 import io.tidemark.internal.archive.format.ObjectTrailer;
 import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.log.index.LeaderEpochs;
-import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
@@ -17,15 +15,13 @@ import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Builds a new object for the object store, in memory, from consecutive objects of one partition.
  * Stored objects cannot be changed, so this is how small objects are merged and unwanted records
- * are removed from either end of an object. The index, the leader epochs and the producer state at
- * the end of the object are rebuilt to match.
+ * are removed from either end of an object. The index and the producer state at the end of the
+ * object are rebuilt to match.
  *
  * <p>Invariant: from its first offset on, the new object can be read in place of the source objects
  * (see {@link ObjectName#replaces}).
@@ -35,7 +31,6 @@ public final class ObjectRewrite {
   private final List<End> ends = new ArrayList<>();
   private final List<ByteBuffer> content = new ArrayList<>();
   private final List<ObjectTrailer.Range> ranges = new ArrayList<>();
-  private final Map<Long, AbortedTransactionIndex.Entry> abortedByMarker = new TreeMap<>();
 
   /** The batches collected for the next entry (range) of the new object's index. */
   private final List<RecordBatch> batches = new ArrayList<>();
@@ -43,8 +38,6 @@ public final class ObjectRewrite {
   private int rangeBytes;
   private int totalBytes;
   private long nextOffset;
-  private long logStartOffset = Long.MAX_VALUE;
-  private LeaderEpochs epochs = LeaderEpochs.EMPTY;
   private long maxTimestamp;
   private long uploadedAtMs;
 
@@ -67,21 +60,6 @@ public final class ObjectRewrite {
     this.nextOffset = fromOffset;
   }
 
-  /**
-   * Copies an object, possibly to another store. If the name refers to only the first part of a
-   * merged object, the later batches are left out. Blocks on the store.
-   */
-  public static void copy(
-      ObjectName name, PartitionFolder sourceFolder, PartitionFolder targetFolder) {
-    if (!name.equals(name.whole())) {
-      new ObjectRewrite(name.firstOffset())
-          .add(ArchivedObject.open(sourceFolder, name))
-          .writeTo(targetFolder);
-    } else {
-      sourceFolder.copyTo(name, targetFolder);
-    }
-  }
-
   /** Appends the batches of the next source object. Blocks on the store. */
   ObjectRewrite add(ArchivedObject source) {
     ObjectName name = source.name();
@@ -89,22 +67,13 @@ public final class ObjectRewrite {
       End first = name.ends().get(0);
       ends.add(first.offset() > fromOffset ? first : new End(fromOffset, name.epochAt(fromOffset)));
       long offset = ends.get(0).offset();
-      earliestState =
-          new LogSummary(offset, offset, LeaderEpochs.EMPTY, source.producersAt(offset));
+      earliestState = new LogSummary(offset, ends.get(0).epoch(), source.producersAt(offset));
     }
     addEnds(name, ends);
-    LogSummary state = source.trailer().state();
-    // Take the epochs from the source with the lowest log start, because a follower whose local log
-    // begins within this object needs all epochs from its leader's log start on.
-    if (state.startOffset() <= logStartOffset) {
-      logStartOffset = state.startOffset();
-      epochs = state.epochs().truncateFromEnd(name.endOffset());
-    }
-    addAbortedTransactions(source);
     for (int i = source.rangeIndexOf(nextOffset); nextOffset < name.endOffset(); i++) {
       addBatches(source, source.readRange(i));
     }
-    maxTimestamp = Math.max(maxTimestamp, Math.max(name.maxTimestamp(), name.retentionTimestamp()));
+    maxTimestamp = Math.max(maxTimestamp, name.maxTimestamp());
     uploadedAtMs = Math.max(uploadedAtMs, name.uploadedAtMs() + 1);
     lastSource = source;
     return this;
@@ -127,22 +96,6 @@ public final class ObjectRewrite {
     }
   }
 
-  private void addAbortedTransactions(ArchivedObject source) {
-    // Prefer this source's aborted transactions, because an earlier source may list an abort marker
-    // that an unclean election has since removed.
-    long sourceLogStartOffset = source.trailer().state().startOffset();
-    abortedByMarker
-        .values()
-        .removeIf(
-            aborted ->
-                aborted.markerOffset() >= nextOffset
-                    && aborted.firstOffset() >= sourceLogStartOffset);
-    for (AbortedTransactionIndex.Entry aborted :
-        source.trailer().aborted().overlapping(nextOffset, source.name().endOffset())) {
-      abortedByMarker.putIfAbsent(aborted.markerOffset(), aborted);
-    }
-  }
-
   /**
    * Adds the batches of one downloaded byte range of a source, skipping those that the new object
    * already has.
@@ -162,9 +115,6 @@ public final class ObjectRewrite {
                 .formatted(source.folder().path(), source.name(), nextOffset));
       }
       RecordBatch kept = BatchRewriter.eraseRecordsBelow(batch, fromOffset);
-      if (kept.leaderEpoch() > epochs.latest()) {
-        epochs = epochs.assign(kept.leaderEpoch(), nextOffset);
-      }
       batches.add(kept);
       rangeBytes += kept.sizeInBytes();
       nextOffset = kept.nextOffset();
@@ -174,15 +124,9 @@ public final class ObjectRewrite {
   /** Appends the collected batches to the object's content, and adds one index entry for them. */
   private void finishRange() {
     ByteBuffer range = RecordBatches.join(batches).slice();
-    long rangeMaxTimestamp =
-        batches.stream().mapToLong(RecordBatch::maxTimestamp).reduce(0, Math::max);
     ranges.add(
         new ObjectTrailer.Range(
-            nextOffset,
-            rangeMaxTimestamp,
-            totalBytes,
-            rangeBytes,
-            Crc32cCombiner.checksum(range, 0, rangeBytes)));
+            nextOffset, totalBytes, rangeBytes, Crc32cCombiner.checksum(range, 0, rangeBytes)));
     content.add(range);
     totalBytes += rangeBytes;
     rangeBytes = 0;
@@ -196,10 +140,9 @@ public final class ObjectRewrite {
     content.add(
         new ObjectTrailer(
                 ranges,
-                AbortedTransactionIndex.of(List.copyOf(abortedByMarker.values())),
                 lastSource.trailer().tombstonesRemovedBelow(),
                 new LogSummary(
-                    logStartOffset, nextOffset, epochs, lastSource.producersAt(nextOffset)),
+                    nextOffset, lastSource.name().epoch(), lastSource.producersAt(nextOffset)),
                 ends.size() > 1 ? earliestState : null)
             .encode());
     ObjectName name =

@@ -7,7 +7,6 @@ import io.tidemark.internal.archive.format.ObjectTrailer;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.BatchSource;
-import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.RecordBatch;
@@ -55,6 +54,7 @@ public record ObjectUpload(
     ProducerStates producers = producersAtStart;
     long nextOffset = fromOffset;
     int bytes = 0;
+    long maxTimestamp = 0;
     while (nextOffset < untilOffset && bytes < maxBytes) {
       ByteBuffer batches =
           source
@@ -69,7 +69,6 @@ public record ObjectUpload(
                         .toList())
                 .slice();
       }
-      long maxTimestamp = 0;
       for (RecordBatch batch : RecordBatches.parse(batches)) {
         boolean isContiguous =
             nextOffset == fromOffset
@@ -85,7 +84,7 @@ public record ObjectUpload(
       int size = batches.limit();
       ranges.add(
           new ObjectTrailer.Range(
-              nextOffset, maxTimestamp, bytes, size, Crc32cCombiner.checksum(batches, 0, size)));
+              nextOffset, bytes, size, Crc32cCombiner.checksum(batches, 0, size)));
       content.add(batches);
       bytes += size;
     }
@@ -96,21 +95,15 @@ public record ObjectUpload(
             // records that older backups need.
             base != null ? fromOffset : RecordBatch.at(content.get(0), 0).baseOffset(),
             log.epochs().epochAt(nextOffset - 1),
-            ranges.stream().mapToLong(ObjectTrailer.Range::maxTimestamp).max().orElseThrow(),
+            maxTimestamp,
             Math.max(0, wallClockMs),
             bytes,
             base);
     ObjectTrailer trailer =
         new ObjectTrailer(
             List.copyOf(ranges),
-            AbortedTransactionIndex.of(
-                log.transactions().aborted().overlapping(fromOffset, nextOffset)),
             log.compaction().range().tombstonesRemovedBelow(),
-            new LogSummary(
-                log.startOffset(),
-                nextOffset,
-                log.epochs().truncateFromEnd(nextOffset),
-                producers.truncateFromStart(nextOffset)),
+            new LogSummary(nextOffset, name.epoch(), producers.truncateFromStart(nextOffset)),
             /* earliestState= */ null);
     content.add(trailer.encode());
     folder.put(name, content);

@@ -1,6 +1,6 @@
 /**
- * Copies the logs of partitions to an object store such as S3, for backups and tiered storage, and
- * reads them back.
+ * Copies the logs of partitions to an object store such as S3, for backups, and reads them back for
+ * restores.
  *
  * <p>A partition's leader uploads committed record batches as immutable objects ({@code
  * ArchiveTask}, {@code ObjectUpload}). There is no separate catalogue: each name contains the
@@ -8,8 +8,8 @@
  * ArchiveListing}). For a compacted log, the leader also uploads a <em>base</em> from time to time,
  * which is a full copy of the compacted records that supersedes the older objects.
  *
- * <p>The controller merges small objects ({@code ObjectMergePass}), and any replica can serve reads
- * from the store ({@code RemoteLogReader}). The package {@code format} defines the objects' names
- * and contents, and {@code store} accesses the store. Start with {@code ArchiveTask}.
+ * <p>The controller merges small objects ({@code ObjectMergePass}). The package {@code format}
+ * defines the objects' names and contents, and {@code store} accesses the store. Start with {@code
+ * ArchiveTask}.
  */
 package io.tidemark.internal.archive;

@@ -159,17 +159,6 @@ public final class StorageInspection {
   }
 
   /**
-   * Replays a whole log, and returns its state after the last readable event, or empty if the ID
-   * does not belong to a replica's log.
-   */
-  public Optional<LogState> replayState(String persistenceId) throws IOException {
-    LogEventReplay replay = new LogEventReplay();
-    storage.readSnapshots(persistenceId, replay::checkSnapshot);
-    storage.check(persistenceId, replay::replayEntry, bytes -> {});
-    return replay.state();
-  }
-
-  /**
    * Reads and verifies all snapshots and segments of a persistence ID, passes their contents to the
    * listener, and returns a summary with any damage.
    *

@@ -144,12 +144,6 @@ public final class FencedObjectStore implements ObjectStore {
   }
 
   @Override
-  public void copy(String from, String to) {
-    checkMayChange(to);
-    store.copy(from, to);
-  }
-
-  @Override
   public List<String> list(String folder, String after, int limit) {
     return store.list(folder, after, limit);
   }

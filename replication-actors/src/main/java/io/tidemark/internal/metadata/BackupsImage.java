@@ -50,16 +50,6 @@ public record BackupsImage(
   }
 
   /**
-   * Returns whether the cluster has ever used a backup store. This stays true even if the current
-   * controller lacks {@code tidemark.backup.url}.
-   */
-  public boolean hasHadStore() {
-    return status.enabled()
-        || storeOwnership.currentToken().number() > 0
-        || storeOwnership.standing() == StoreOwnership.Status.FENCED;
-  }
-
-  /**
    * Returns whether a restore has paused the application's timers, external calls, jobs, outboxes,
    * projections and leader elections. The original cluster may still be running them.
    */

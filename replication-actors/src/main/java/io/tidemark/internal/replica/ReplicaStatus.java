@@ -25,7 +25,7 @@ public record ReplicaStatus(
     CompactionStatus compaction,
     boolean aheadOfLeader,
     ArchiveStatus archive) {
-  /** Creates the status of a replica that is neither compacted nor tiered. */
+  /** Creates the status of a replica that is not compacted, and has no failing upload. */
   public ReplicaStatus(
       PartitionId partition,
       long startOffset,

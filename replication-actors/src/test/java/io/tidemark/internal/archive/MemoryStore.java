@@ -61,11 +61,6 @@ public class MemoryStore implements ObjectStore {
   }
 
   @Override
-  public void copy(String from, String to) {
-    objects.put(to, bytesOf(from).clone());
-  }
-
-  @Override
   public void delete(String name) {
     objects.remove(name);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.metadata;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertSame;
@@ -24,6 +25,8 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class AdministrationTest {
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
@@ -195,5 +198,36 @@ class AdministrationTest {
       cluster.proposeIsr(partition, cluster.state(partition).replicas());
     }
     assertEquals(List.of(), cluster.image.partitionsOn(1));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "remote.storage.enable, true",
+    "local.retention.bytes, 0",
+    "local.retention.ms, 1000"
+  })
+  void a_setting_that_asks_for_tiered_storage_is_rejected_for_new_and_existing_topics(
+      String name, String value) {
+    changesNothing(ErrorCode.INVALID_CONFIG, set(name, value));
+    changesNothing(
+        ErrorCode.INVALID_CONFIG,
+        new CreateTopic(cluster.newTopicId(), "clicks", 1, 1, Map.of(name, value)));
+    assertThat(TopicConfig.problemOf(Map.of(name, value)))
+        .contains(name + " = " + value, "no tiered storage");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "remote.storage.enable, false",
+    "local.retention.bytes, -2",
+    "local.retention.ms, -1"
+  })
+  void a_kafka_setting_that_keeps_all_records_on_the_disks_is_accepted_and_changes_no_limit(
+      String name, String value) {
+    TopicConfig before = config();
+
+    succeeds(set(name, value));
+
+    assertEquals(before, config());
   }
 }

@@ -27,7 +27,6 @@ import io.tidemark.internal.catalog.BackupLogReader;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CompactionSettings;
-import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.replica.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaScenario;
@@ -153,8 +152,7 @@ class MergeScenariosTest {
   }
 
   @Test
-  void
-      a_merge_preserves_the_producer_state_and_aborted_transactions_at_offsets_inside_the_object() {
+  void a_merge_preserves_the_producer_state_at_offsets_inside_the_object() {
     given(keepingAll(), 1);
     String large = "x".repeat(1 << 10);
     for (ByteBuffer batch :
@@ -186,14 +184,6 @@ class MergeScenariosTest {
         List.of(objectBetween(0, 1, /* epoch= */ 0), objectBetween(1, 6, /* epoch= */ 0)),
         partition.objects());
     assertEquals(before, states.get());
-    assertEquals(
-        List.of(
-            new AbortedTransactionIndex.Entry(
-                /* producerId= */ 7,
-                /* firstOffset= */ 0,
-                /* markerOffset= */ 3,
-                /* lastStableOffset= */ 1)),
-        objectAt(2).trailer().aborted().entries());
   }
 
   @Test

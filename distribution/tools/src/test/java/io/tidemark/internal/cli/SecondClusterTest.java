@@ -1,7 +1,6 @@
 package io.tidemark.internal.cli;
 
 import static io.tidemark.testkit.NumberedRecords.await;
-import static org.junit.jupiter.api.Assertions.assertDoesNotThrow;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -21,7 +20,6 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.cli.admin.SelfHealingTest;
-import io.tidemark.internal.inspect.StorageInspection;
 import io.tidemark.internal.journal.directory.DirectoryIdentity;
 import io.tidemark.testkit.LocalCluster;
 import io.tidemark.testkit.NumberedRecords;
@@ -73,17 +71,9 @@ class SecondClusterTest {
             "1 s");
     production = new LocalCluster(dir.resolve("production"), settings);
     await(production.client().createTopic("orders", 1, 3, Map.of()));
+    production.awaitInSync("orders");
     records = production.records("orders", 1);
     await(records.write(100));
-    String log = await(production.client().describeTopic("orders")).topicId() + "-0@1";
-    production.awaitAssert(
-        () ->
-            assertEquals(
-                100,
-                assertDoesNotThrow(
-                        () -> StorageInspection.open(production.directoryOf(1)).replayState(log))
-                    .orElseThrow()
-                    .endOffset()));
     stopped = production.node(1).settings().config();
     production.crashAll();
     SelfHealingTest.copy(dir.resolve("production"), dir.resolve("snapshot"));

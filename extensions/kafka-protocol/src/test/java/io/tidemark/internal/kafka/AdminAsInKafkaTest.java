@@ -147,6 +147,26 @@ class AdminAsInKafkaTest {
     assertFails(InvalidConfigurationException.class, validate(setting));
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "remote.storage.enable=true",
+        "local.retention.bytes=0",
+        "local.retention.ms=1000"
+      })
+  void a_setting_that_asks_for_tiered_storage_is_rejected_for_new_and_existing_topics(
+      String setting) throws Exception {
+    String[] nameAndValue = setting.split("=");
+    KafkaFuture<Void> change =
+        alter(BROKERS.topic(1), OpType.SET, nameAndValue[0], nameAndValue[1]);
+
+    for (KafkaFuture<?> request : List.of(validate(setting), change)) {
+      assertThat(assertThrows(ExecutionException.class, request::get).getCause())
+          .isInstanceOf(InvalidConfigurationException.class)
+          .hasMessageContainingAll(nameAndValue[0], "no tiered storage");
+    }
+  }
+
   @Test
   void describe_configs_returns_37_typed_topic_settings_that_can_all_be_written_back()
       throws Exception {

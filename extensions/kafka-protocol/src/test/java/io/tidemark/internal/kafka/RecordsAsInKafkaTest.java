@@ -238,6 +238,18 @@ class RecordsAsInKafkaTest {
   }
 
   @Test
+  void list_offsets_answers_the_queries_of_tiered_storage_as_kafka_does_for_an_ordinary_topic()
+      throws Exception {
+    String topic = BROKERS.topicWithRecords(1, 3);
+    var partition = new TopicPartition(topic, 0);
+    BROKERS.admin().deleteRecords(Map.of(partition, RecordsToDelete.beforeOffset(2))).all().get();
+
+    assertEquals(2, find(topic, OffsetSpec.earliestLocal()).offset());
+    assertEquals(-1, find(topic, OffsetSpec.latestTiered()).offset());
+    assertEquals(-1, find(topic, OffsetSpec.earliestPendingUpload()).offset());
+  }
+
+  @Test
   void offset_for_leader_epoch_returns_an_undefined_end_offset_for_a_future_epoch()
       throws Exception {
     String topic = BROKERS.topicWithRecords(1, 1);

@@ -6,7 +6,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parsed URL of an S3 store for backups and tiered storage, which has the form {@code
+ * The parsed URL of an S3 store for backups, which has the form {@code
  * s3://BUCKET/PREFIX?endpoint=URL&region=NAME}.
  *
  * @param prefix the prefix of all object keys, which is empty or ends with {@code /}

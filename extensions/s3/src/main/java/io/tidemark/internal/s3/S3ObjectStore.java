@@ -39,8 +39,8 @@ import software.amazon.awssdk.services.s3.model.S3Object;
 import software.amazon.awssdk.utils.BinaryUtils;
 
 /**
- * Stores Tidemark's backups and tiered log data in a bucket of Amazon S3 or a compatible service,
- * using blocking calls of the AWS SDK.
+ * Stores Tidemark's backups in a bucket of Amazon S3 or a compatible service, using blocking calls
+ * of the AWS SDK.
  *
  * <p>Each object is written with a single PUT instead of a multipart upload, so a crash never
  * leaves an incomplete upload that would need cleaning up.
@@ -220,30 +220,6 @@ final class S3ObjectStore implements ObjectStore {
 
   private ListObjectsV2Request.Builder newListRequest(String folder) {
     return ListObjectsV2Request.builder().bucket(bucket()).prefix(keyOf(folder));
-  }
-
-  @Override
-  public void copy(String sourceName, String targetName) {
-    try {
-      execute(
-          "copy",
-          sourceName,
-          s3 ->
-              s3.copyObject(
-                  request ->
-                      request
-                          .sourceBucket(bucket())
-                          .sourceKey(keyOf(sourceName))
-                          .destinationBucket(bucket())
-                          .destinationKey(keyOf(targetName))));
-    } catch (ObjectStoreException e) {
-      if (e.getCause() instanceof S3Exception) {
-        // Read the source to find out whether it is missing. Servers report that in different ways
-        // for a copy, but uniformly for a read.
-        get(sourceName, 0, 1);
-      }
-      throw e;
-    }
   }
 
   @Override

@@ -8,9 +8,9 @@ import java.time.Duration;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 
 /**
- * Adds support for {@code s3://BUCKET/PREFIX} URLs to backups and tiered storage. Tidemark
- * discovers this provider on the class path, so that only applications that use S3 need the AWS
- * SDK. Credentials come from the SDK's default provider chain.
+ * Adds support for {@code s3://BUCKET/PREFIX} URLs to backups. Tidemark discovers this provider on
+ * the class path, so that only applications that use S3 need the AWS SDK. Credentials come from the
+ * SDK's default provider chain.
  */
 public final class S3ObjectStoreProvider implements ObjectStoreProvider {
   /**

@@ -15,7 +15,6 @@ import java.util.Random;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.function.Executable;
 
 /** The promises of {@link ObjectStore}, which each kind of store must keep. */
 abstract class ObjectStoreContract {
@@ -103,15 +102,13 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  void reading_or_copying_a_missing_object_fails_with_its_url() {
+  void reading_a_missing_object_fails_with_its_url() {
     put("a/other", "");
 
-    for (Executable call :
-        List.<Executable>of(() -> get("a/gone", 0, 1), () -> store().copy("a/gone", "b"))) {
-      ObjectStoreException error = assertThrows(ObjectStoreException.class, call);
-      assertTrue(error.isMissingOrDamaged(), error::toString);
-      assertEquals("the object " + store().urlOf("a/gone") + " is missing", error.getMessage());
-    }
+    var error = assertThrows(ObjectStoreException.class, () -> get("a/gone", 0, 1));
+
+    assertTrue(error.isMissingOrDamaged(), error::toString);
+    assertEquals("the object " + store().urlOf("a/gone") + " is missing", error.getMessage());
   }
 
   @Test
@@ -148,10 +145,10 @@ abstract class ObjectStoreContract {
   }
 
   @Test
-  void a_copy_survives_the_deletion_of_its_source_and_delete_is_idempotent() {
+  void delete_removes_only_the_named_object_and_is_idempotent() {
     put("a/1", "text");
+    put("b/1", "text");
 
-    store().copy("a/1", "b/1");
     store().delete("a/1");
     store().delete("a/1");
 

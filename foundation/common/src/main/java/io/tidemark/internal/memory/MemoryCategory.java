@@ -30,7 +30,7 @@ public enum MemoryCategory {
   /** Requests and records that are waiting to be processed or written to disk. */
   WRITES(15),
   TAIL_CACHE(10),
-  /** Objects of backups, restores and tiered topics. */
+  /** Objects of backups and restores. */
   ARCHIVE(15),
   /** The key maps of compaction passes, and copies of indexes for checkpoints. */
   COMPACTION(10);

@@ -237,14 +237,6 @@ public record ObjectName(
     return firstOffset == endOffset;
   }
 
-  /**
-   * Returns the time from which retention counts the object's age. It is never after the upload, so
-   * that a record with a future timestamp cannot delay retention.
-   */
-  public long retentionTimestamp() {
-    return maxTimestamp == 0 ? uploadedAtMs : Math.min(maxTimestamp, uploadedAtMs);
-  }
-
   @Override
   public String toString() {
     End last = ends.get(ends.size() - 1);

@@ -1,6 +1,6 @@
 package io.tidemark.internal.archive.format;
 
-import io.tidemark.internal.log.producer.AbortedTransactionIndex;
+import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.ExtensibleFields;
 import io.tidemark.internal.record.encoding.NewerFormatException;
@@ -11,29 +11,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The metadata that follows the record batches of an object in the object store. It lets a reader
- * download only the part that it needs and filter out aborted transactions, and lets a replica
- * continue the log after the object without reading earlier records.
+ * download only the part that it needs, and lets a leader continue its uploads after the object
+ * without reading earlier records.
  *
  * <p>It is encoded big-endian, as a CRC32C of the remaining bytes, a version byte and the
  * length-prefixed fields ({@link ExtensibleFields}).
  *
  * @param ranges the index: consecutive parts of the batches, each of which is read as a whole
- * @param aborted the aborted transactions that overlap the object, even if they end after it
  * @param tombstonesRemovedBelow in a copy of a compacted log, the offset below which compaction may
  *     have removed tombstones
- * @param state the epochs, producers and open transactions at the object's end
+ * @param state the leader epoch, producers and open transactions at the object's end
  * @param earliestState for an object that was merged from several uploads, the same state at the
  *     lowest offset at which a reader can stop, which is the first entry of {@link
  *     ObjectName#ends}; null if that list has one entry
  */
 public record ObjectTrailer(
     List<Range> ranges,
-    AbortedTransactionIndex aborted,
     long tombstonesRemovedBelow,
     LogSummary state,
     @Nullable LogSummary earliestState) {
-  private static final byte VERSION = 1;
-  private static final int ENTRY_BYTES = 32;
+  private static final byte VERSION = 2;
+  private static final int ENTRY_BYTES = 20;
 
   /**
    * One entry of the index, which describes consecutive batches that are downloaded together.
@@ -42,12 +40,11 @@ public record ObjectTrailer(
    * @param crc the CRC32C of the range's bytes. It is needed because a batch's own checksum covers
    *     neither its offset nor its epoch
    */
-  public record Range(long endOffset, long maxTimestamp, int position, int bytes, int crc) {}
+  public record Range(long endOffset, int position, int bytes, int crc) {}
 
   /**
    * Returns the maximum size of the named object's trailer. The fixed part is for the producer
-   * state, and the rest is for aborted transactions, whose number grows with the size of the
-   * batches.
+   * state, and the rest allows for more producers and index entries in a larger object.
    */
   static int maxBytesOf(ObjectName name) {
     return (16 << 20) + name.batchBytes() / 2;
@@ -83,7 +80,7 @@ public record ObjectTrailer(
 
   /** Estimates how much heap this trailer takes. */
   public long heapBytes() {
-    return 4L * stateBytes() + (long) ENTRY_BYTES * (ranges.size() + aborted.entries().size());
+    return 4L * stateBytes() + (long) ENTRY_BYTES * ranges.size();
   }
 
   private int stateBytes() {
@@ -91,8 +88,7 @@ public record ObjectTrailer(
   }
 
   public ByteBuffer encode() {
-    int entries = ranges.size() + aborted.entries().size();
-    ByteBuffer out = ByteBuffer.allocate(32 + entries * ENTRY_BYTES + stateBytes());
+    ByteBuffer out = ByteBuffer.allocate(32 + ranges.size() * ENTRY_BYTES + stateBytes());
     ExtensibleFields.write(out.putInt(0).put(VERSION), this, ObjectTrailer::put);
     return out.putInt(0, Crc32cCombiner.checksum(out, Integer.BYTES, out.position())).flip();
   }
@@ -100,17 +96,8 @@ public record ObjectTrailer(
   private static void put(ByteBuffer out, ObjectTrailer trailer) {
     out.putInt(trailer.ranges.size());
     for (Range range : trailer.ranges) {
-      out.putLong(range.endOffset)
-          .putLong(range.maxTimestamp)
-          .putInt(range.position)
-          .putInt(range.bytes);
+      out.putLong(range.endOffset).putInt(range.position).putInt(range.bytes);
       out.putInt(range.crc);
-    }
-    List<AbortedTransactionIndex.Entry> aborted = trailer.aborted.entries();
-    out.putInt(aborted.size());
-    for (AbortedTransactionIndex.Entry transaction : aborted) {
-      out.putLong(transaction.producerId()).putLong(transaction.firstOffset());
-      out.putLong(transaction.markerOffset()).putLong(transaction.lastStableOffset());
     }
     trailer.state.encode(out.putLong(trailer.tombstonesRemovedBelow));
     if (trailer.earliestState != null) {
@@ -122,30 +109,31 @@ public record ObjectTrailer(
    * Decodes a trailer. Returns null if the bytes are truncated or their checksum is wrong.
    *
    * @throws NewerFormatException when only a later release can read it
+   * @throws ObjectStoreException when only an earlier build can read it, which is not damage
    */
   static @Nullable ObjectTrailer decode(ByteBuffer in) {
     if (in.remaining() <= Integer.BYTES
         || in.getInt() != Crc32cCombiner.checksum(in, in.position(), in.limit())) {
       return null;
     }
-    NewerFormatException.checkVersion("the trailer of an object", in.get(), VERSION);
+    byte version = in.get();
+    NewerFormatException.checkVersion("the trailer of an object", version, VERSION);
+    if (version < VERSION) {
+      throw new ObjectStoreException(
+          "an object has format version %s, from a build before the first release, so this version of Tidemark cannot read it. Restore it with the build that wrote it"
+              .formatted(version),
+          null);
+    }
     return ExtensibleFields.read(in, ObjectTrailer::get);
   }
 
   private static ObjectTrailer get(ByteBuffer in) {
     List<Range> ranges = new ArrayList<>();
     for (int remaining = in.getInt(); remaining > 0; remaining--) {
-      ranges.add(new Range(in.getLong(), in.getLong(), in.getInt(), in.getInt(), in.getInt()));
-    }
-    List<AbortedTransactionIndex.Entry> aborted = new ArrayList<>();
-    for (int remaining = in.getInt(); remaining > 0; remaining--) {
-      aborted.add(
-          new AbortedTransactionIndex.Entry(
-              in.getLong(), in.getLong(), in.getLong(), in.getLong()));
+      ranges.add(new Range(in.getLong(), in.getInt(), in.getInt(), in.getInt()));
     }
     return new ObjectTrailer(
         List.copyOf(ranges),
-        AbortedTransactionIndex.of(aborted),
         in.getLong(),
         LogSummary.decode(in),
         in.hasRemaining() ? LogSummary.decode(in) : null);

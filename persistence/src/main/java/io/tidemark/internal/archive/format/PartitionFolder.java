@@ -60,19 +60,6 @@ public record PartitionFolder(ObjectStore store, String path) {
     store.delete(path + name);
   }
 
-  /** Copies an object to a folder in the same store or in another one. */
-  public void copyTo(ObjectName name, PartitionFolder other) {
-    // Probe for a byte beyond the maximum size, so that an oversized object is never downloaded.
-    if (get(name, maxBytesOf(name), 1).hasRemaining()) {
-      throw oversizedException(name);
-    }
-    if (store.equals(other.store)) {
-      store.copy(path + name, other.path + name);
-    } else {
-      other.put(name, List.of(get(name, 0, Integer.MAX_VALUE)));
-    }
-  }
-
   /** Returns the maximum size of an intact object with this name, including its trailer. */
   private static long maxBytesOf(ObjectName name) {
     return (long) name.batchBytes() + ObjectTrailer.maxBytesOf(name);

@@ -185,11 +185,6 @@ final class DirectoryObjectStore implements ObjectStore {
   }
 
   @Override
-  public void copy(String sourceName, String targetName) {
-    put(targetName, List.of(get(sourceName, 0, Integer.MAX_VALUE)));
-  }
-
-  @Override
   public void delete(String name) {
     try (StoreDirectory directory = openFolderOf(name, /* forWriting= */ false)) {
       if (!directory.attributesOf(fileNameOf(name)).isDirectory()) {

@@ -4,8 +4,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * The storage for backups and tiered topics, such as an S3 bucket or a shared directory. It holds
- * named objects that are written as a whole. Names are ASCII, with {@code /} between their parts.
+ * The storage for backups, such as an S3 bucket or a shared directory. It holds named objects that
+ * are written as a whole. Names are ASCII, with {@code /} between their parts.
  *
  * <p>Implementations are thread-safe. Each method blocks, and throws an {@link
  * ObjectStoreException} when it fails. A write that fails may still have taken effect. A write that
@@ -42,9 +42,6 @@ public interface ObjectStore extends AutoCloseable {
    * {@code /}. A folder whose objects were deleted may be among them.
    */
   List<String> listFolders(String folder);
-
-  /** Copies an object to another name within this store. */
-  void copy(String sourceName, String targetName);
 
   /** Deletes the object. It is not an error if the object does not exist. */
   void delete(String name);

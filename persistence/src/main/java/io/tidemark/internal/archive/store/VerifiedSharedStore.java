@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Wraps a node's {@link ObjectStore}, and checks that at least one other node uses the same store.
  * With a missing mount or the wrong bucket, a leader would upload records where no other node can
- * read them, and the replicas of a tiered topic would then delete their local copies.
+ * read them, so the backups would be incomplete.
  *
  * <p>Each node writes the empty object {@code <cluster id>/nodes/<id>}. In a cluster of several
  * nodes, writes and listings in the cluster's folder fail unless another node's object is visible.
@@ -150,13 +150,6 @@ public final class VerifiedSharedStore implements ObjectStore {
     List<String> names = store.list(folder, startAfter, limit);
     requireShared(folder);
     return names;
-  }
-
-  @Override
-  public void copy(String sourceName, String targetName) {
-    requireShared(targetName);
-    store.copy(sourceName, targetName);
-    requireShared(targetName);
   }
 
   @Override

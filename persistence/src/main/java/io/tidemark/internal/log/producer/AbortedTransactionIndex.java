@@ -15,7 +15,7 @@ import org.pcollections.TreePVector;
  * offsets.
  *
  * <p>The index is immutable. An entry stays on the heap until its part of the log is compacted or
- * deleted from the local disk, so entries are delta-encoded, which takes about 5 bytes each.
+ * deleted, so entries are delta-encoded, which takes about 5 bytes each.
  */
 public final class AbortedTransactionIndex {
 

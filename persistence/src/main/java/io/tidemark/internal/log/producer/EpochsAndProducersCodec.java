@@ -10,9 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Encodes a log's leader epochs and the state of its idempotent producers. The format is shared by
- * snapshots of the log's state and by the {@code RemotePartInstalled} event, with which a replica
- * takes over records that are in the object store.
+ * Encodes a log's leader epochs and the state of its idempotent producers. Snapshots of the log's
+ * state contain both, and the trailers of uploaded objects contain the producers.
  */
 public final class EpochsAndProducersCodec {
   private EpochsAndProducersCodec() {}
@@ -21,7 +20,12 @@ public final class EpochsAndProducersCodec {
    * Returns the encoded size, including the transactions that {@link LogTransactionsCodec} writes.
    */
   public static int sizeOf(LeaderEpochs epochs, ProducerStates producers) {
-    int bytes = 4 + epochs.entries().size() * 12 + 4;
+    return 4 + epochs.entries().size() * 12 + sizeOf(producers);
+  }
+
+  /** Returns the encoded size of the producers alone, including their transactions. */
+  public static int sizeOf(ProducerStates producers) {
+    int bytes = 4;
     for (List<Batch> batches : producers.asMap().values()) {
       bytes += 16 + batches.size() * 26;
     }
@@ -32,6 +36,11 @@ public final class EpochsAndProducersCodec {
   public static void put(ByteBuffer out, LeaderEpochs epochs, ProducerStates producers) {
     out.putInt(epochs.entries().size());
     epochs.entries().forEach(e -> out.putInt(e.epoch()).putLong(e.startOffset()));
+    put(out, producers);
+  }
+
+  /** Writes the producers alone. The caller writes the transactions separately. */
+  public static void put(ByteBuffer out, ProducerStates producers) {
     out.putInt(producers.asMap().size());
     producers
         .asMap()

@@ -6,27 +6,27 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.Compression;
-import io.tidemark.internal.archive.CoveringObjects;
 import io.tidemark.internal.archive.ObjectPrefetcher;
 import io.tidemark.internal.archive.ObjectUpload;
 import io.tidemark.internal.archive.format.ArchivedObject;
+import io.tidemark.internal.archive.format.LogSummary;
 import io.tidemark.internal.archive.format.ObjectName;
 import io.tidemark.internal.archive.format.ObjectTrailer;
 import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.producer.AbortedTransactionIndex;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.TransactionMarker;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.io.IOException;
 import java.io.RandomAccessFile;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.LongStream;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -60,13 +60,6 @@ class ArchiveFormatTest {
         builder.setProducer(7, (short) 0, 0).buildTransactional(), 0, 3);
   }
 
-  /** Returns the name of an object that was uploaded at the time of its newest record. */
-  private static ObjectName objectCovering(
-      long firstOffset, long endOffset, long timeMs, int batchBytes) {
-    return new ObjectName(
-        endOffset, firstOffset, /* epoch= */ 1, timeMs, timeMs, batchBytes, /* base= */ null);
-  }
-
   private ArchivedObject upload(ObjectStore store) {
     return new ObjectUpload(
             log,
@@ -79,7 +72,7 @@ class ArchiveFormatTest {
   }
 
   @Test
-  void an_object_of_the_first_version_stays_readable() throws IOException {
+  void an_object_of_the_first_release_stays_readable() throws IOException {
     if ("write".equals(System.getProperty("tidemark.formats"))) {
       upload(new DirectoryObjectStore(FROZEN));
     }
@@ -88,14 +81,6 @@ class ArchiveFormatTest {
     ArchivedObject object = ArchivedObject.open(folder, ObjectName.parse(NAME));
 
     assertEquals(upload(new DirectoryObjectStore(dir)).trailer(), object.trailer());
-    assertEquals(
-        List.of(
-            new AbortedTransactionIndex.Entry(
-                /* producerId= */ 7,
-                /* firstOffset= */ 0,
-                /* markerOffset= */ 1,
-                /* lastStableOffset= */ 2)),
-        object.trailer().aborted().entries());
     assertEquals(0, object.trailer().state().producers().transactions().firstOpenOffset());
     assertEquals(inTransaction, object.readRange(0));
     assertEquals(inTransaction, ByteBuffer.wrap(Files.readAllBytes(FROZEN.resolve(NAME)), 0, 69));
@@ -121,41 +106,7 @@ class ArchiveFormatTest {
   }
 
   @Test
-  void retention_counts_the_offsets_of_overlapping_objects_once() {
-    CoveringObjects cover =
-        new CoveringObjects(
-            0,
-            30,
-            List.of(
-                objectCovering(0, 10, /* timeMs= */ 1, /* batchBytes= */ 100),
-                objectCovering(10, 20, /* timeMs= */ 2, /* batchBytes= */ 100),
-                objectCovering(11, 30, /* timeMs= */ 3, /* batchBytes= */ 190)));
-
-    assertEquals(
-        10,
-        cover.startAfterRetention(
-            /* logStartOffset= */ 0,
-            /* limitOffset= */ 30,
-            /* retentionBytes= */ 150,
-            /* oldestTimestamp= */ Long.MIN_VALUE));
-    assertEquals(
-        20,
-        cover.startAfterRetention(
-            /* logStartOffset= */ 0,
-            /* limitOffset= */ 30,
-            /* retentionBytes= */ -1,
-            /* oldestTimestamp= */ 3));
-    assertEquals(
-        10,
-        cover.startAfterRetention(
-            /* logStartOffset= */ 0,
-            /* limitOffset= */ 19,
-            /* retentionBytes= */ 0,
-            /* oldestTimestamp= */ Long.MAX_VALUE));
-  }
-
-  @Test
-  void reading_or_copying_an_oversized_object_reports_it_as_damaged() throws IOException {
+  void reading_an_oversized_object_reports_it_as_damaged() throws IOException {
     ArchivedObject object = upload(new DirectoryObjectStore(dir));
     PartitionFolder folder = object.folder();
     try (var file = new RandomAccessFile(dir.resolve(NAME).toFile(), "rw")) {
@@ -165,54 +116,67 @@ class ArchiveFormatTest {
     List.<Runnable>of(
             () -> ArchivedObject.open(folder, object.name()),
             () -> ObjectPrefetcher.Threads.NONE.open(folder, List.of(object.name())).next(),
-            () -> folder.copyTo(object.name(), folder),
             () -> folder.get(object.name(), 0, Integer.MAX_VALUE))
         .forEach(read -> assertThatThrownBy(read::run).hasMessageContaining("is damaged"));
-    // S3 copies without a read, so the general limit on reads does not protect a copy.
-    assertThatThrownBy(() -> folder.copyTo(object.name(), folder))
-        .hasMessageContaining("larger than its name and its trailer allow");
   }
 
-  private ArchivedObject reopenedWith(int rangeBytes, int abortedTransactions) {
+  private ArchivedObject reopenedWith(int rangeBytes) {
     ArchivedObject object = upload(new DirectoryObjectStore(dir));
-    var aborted =
-        LongStream.range(0, abortedTransactions)
-            .mapToObj(
-                i ->
-                    new AbortedTransactionIndex.Entry(
-                        i, /* firstOffset= */ 0, i + 1, /* lastStableOffset= */ 0))
-            .toList();
+    var range =
+        new ObjectTrailer.Range(/* endOffset= */ 1, /* position= */ 0, rangeBytes, /* crc= */ 0);
     var trailer =
         new ObjectTrailer(
-            List.of(
-                new ObjectTrailer.Range(
-                    /* endOffset= */ 1,
-                    /* maxTimestamp= */ 0,
-                    /* position= */ 0,
-                    rangeBytes,
-                    /* crc= */ 0)),
-            AbortedTransactionIndex.of(aborted),
-            0,
-            object.trailer().state(),
-            null);
+            List.of(range),
+            /* tombstonesRemovedBelow= */ 0,
+            new LogSummary(/* endOffset= */ 1, object.name().epoch(), ProducerStates.EMPTY),
+            /* earliestState= */ null);
     object.folder().put(object.name(), List.of(inTransaction, trailer.encode()));
     return ArchivedObject.open(object.folder(), object.name());
   }
 
   @Test
   void an_object_whose_index_has_a_forged_range_size_is_reported_as_damaged() {
-    assertThatThrownBy(
-            () -> reopenedWith(/* rangeBytes= */ Integer.MAX_VALUE, /* abortedTransactions= */ 0))
+    assertThatThrownBy(() -> reopenedWith(/* rangeBytes= */ Integer.MAX_VALUE))
         .hasMessageContaining("is damaged");
   }
 
   @Test
-  void an_object_trailer_with_40_000_aborted_transactions_is_read_completely() {
-    assertThat(
-            reopenedWith(/* rangeBytes= */ 69, /* abortedTransactions= */ 40_000)
-                .trailer()
-                .aborted()
-                .entries())
-        .hasSize(40_000);
+  void an_object_trailer_that_is_larger_than_the_first_download_is_read_completely() {
+    int count = 60_000;
+    var name =
+        new ObjectName(
+            /* endOffset= */ count,
+            /* firstOffset= */ 0,
+            /* epoch= */ 3,
+            /* maxTimestamp= */ 0,
+            /* uploadedAtMs= */ 0,
+            /* batchBytes= */ count,
+            /* base= */ null);
+    var trailer =
+        new ObjectTrailer(
+            IntStream.range(0, count)
+                .mapToObj(i -> new ObjectTrailer.Range(i + 1, i, /* bytes= */ 1, /* crc= */ 0))
+                .toList(),
+            /* tombstonesRemovedBelow= */ 0,
+            new LogSummary(count, name.epoch(), ProducerStates.EMPTY),
+            /* earliestState= */ null);
+    PartitionFolder folder = new PartitionFolder(new DirectoryObjectStore(dir), "");
+    folder.put(name, List.of(ByteBuffer.allocate(count), trailer.encode()));
+
+    assertThat(trailer.encode().remaining()).isGreaterThan(1 << 20);
+    assertEquals(trailer, ArchivedObject.open(folder, name).trailer());
+  }
+
+  @Test
+  void an_object_from_an_older_build_is_rejected_but_not_reported_as_damaged() {
+    ArchivedObject object = upload(new DirectoryObjectStore(dir));
+    ByteBuffer older = object.trailer().encode().put(Integer.BYTES, (byte) 1);
+    older.putInt(0, Crc32cCombiner.checksum(older, Integer.BYTES, older.limit()));
+    object.folder().put(object.name(), List.of(inTransaction, older));
+
+    assertThatThrownBy(() -> ArchivedObject.open(object.folder(), object.name()))
+        .hasMessageContainingAll("format version 1", "Restore it with the build that wrote it")
+        .isInstanceOfSatisfying(
+            ObjectStoreException.class, it -> assertThat(it.isMissingOrDamaged()).isFalse());
   }
 }

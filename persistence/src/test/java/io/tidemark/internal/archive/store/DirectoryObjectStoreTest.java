@@ -34,11 +34,9 @@ class DirectoryObjectStoreTest {
 
   @Test
   void a_ranged_read_returns_the_requested_bytes_up_to_the_end_of_the_object() {
-    store.copy("a/1", "d/5");
-
-    assertEquals(UTF_8.encode("s a"), store.get("d/5", 1, 3));
-    assertEquals(UTF_8.encode("a/1"), store.get("d/5", 3, Integer.MAX_VALUE));
-    assertEquals(0, store.get("d/5", 9, 1).remaining());
+    assertEquals(UTF_8.encode("s a"), store.get("a/1", 1, 3));
+    assertEquals(UTF_8.encode("a/1"), store.get("a/1", 3, Integer.MAX_VALUE));
+    assertEquals(0, store.get("a/1", 9, 1).remaining());
   }
 
   @Test
@@ -100,7 +98,7 @@ class DirectoryObjectStoreTest {
 
     assertThat(objectsIn("a-c/")).containsExactly("a-c/4");
     assertThat(store.listFolders("a-c/")).isEmpty();
-    assertThatThrownBy(() -> store.copy("a-c/file", "copy")).hasMessageContaining("is damaged");
+    assertThatThrownBy(() -> store.get("a-c/file", 0, 1)).hasMessageContaining("is damaged");
     operationsOn("a-c/folder/")
         .forEach(it -> assertThatThrownBy(it::run).hasMessageContaining("symbolic link"));
     store.put("a-c/file", List.of());

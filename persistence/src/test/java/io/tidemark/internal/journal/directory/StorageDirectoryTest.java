@@ -30,6 +30,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class StorageDirectoryTest {
   private static final OptionalInt NONE = OptionalInt.empty();
@@ -221,25 +223,28 @@ class StorageDirectoryTest {
     assertTrue(message.contains("format version 99"), message);
   }
 
-  @Test
-  void a_directory_with_an_older_format_version_is_rejected() throws IOException {
+  /** Version 6 is the last one in which a log could have records only in the object store. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 6})
+  void a_directory_with_an_older_format_version_is_rejected(int version) throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Files.writeString(
-        path().resolve("meta.properties"), "format.version=1\ndirectory.id=0-0-0-0-1");
+        path().resolve("meta.properties"),
+        "format.version=%s\ndirectory.id=0-0-0-0-1".formatted(version));
 
     String message = rejectionMessage(path(), NONE);
 
-    assertTrue(message.contains("format version 1, from a build before"), message);
+    assertTrue(message.contains("format version " + version + ", from a build before"), message);
   }
 
   @Test
   void meta_properties_without_a_directory_id_is_rejected_and_left_unchanged() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Path meta = path().resolve("meta.properties");
-    Files.writeString(meta, "format.version=6\n");
+    Files.writeString(meta, "format.version=7\n");
 
     assertThat(rejectionMessage(path(), NONE)).contains("directory.id");
-    assertEquals("format.version=6\n", Files.readString(meta));
+    assertEquals("format.version=7\n", Files.readString(meta));
   }
 
   @Test

@@ -132,7 +132,7 @@ public final class StoreFolderOwnership {
 
   /**
    * Returns whether objects may be deleted. That waits after a competing cluster was seen, because
-   * the fenced cluster may be the real one, and its tiered records exist only in this folder.
+   * the fenced cluster may be the real one, and its backups exist only in this folder.
    */
   public boolean mayDelete() {
     return isOwner()

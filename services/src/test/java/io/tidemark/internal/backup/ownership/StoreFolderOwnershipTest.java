@@ -4,6 +4,7 @@ import static io.tidemark.internal.backup.ScriptedCluster.assertContains;
 import static io.tidemark.internal.backup.ScriptedCluster.run;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
@@ -13,6 +14,7 @@ import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.protocol.metadata.StoreOwnership;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -127,7 +129,11 @@ class StoreFolderOwnershipTest {
 
   @Test
   void a_forced_quorum_recovery_does_not_mark_the_cluster_as_having_used_a_backup_store() {
-    assertFalse(recovered(new ScriptedCluster(store)).image.backups().hasHadStore());
+    var backups = recovered(new ScriptedCluster(store)).image.backups();
+
+    assertFalse(backups.status().enabled());
+    assertEquals(0, backups.storeOwnership().currentToken().number());
+    assertNotEquals(StoreOwnership.Status.FENCED, backups.storeOwnership().standing());
   }
 
   @Test
