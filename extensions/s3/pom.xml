@@ -11,7 +11,7 @@
   </parent>
   <artifactId>tidemark-s3</artifactId>
   <name>Tidemark S3</name>
-  <description>Backups and tiered storage in Amazon S3 or a compatible object store</description>
+  <description>Backups in Amazon S3 or a compatible object store</description>
 
   <properties>
     <module.name>io.tidemark.s3</module.name>
