@@ -354,8 +354,10 @@ class ArchitectureTest {
   private static Stream<JavaClass> server() {
     Pattern location =
         Pattern.compile(
-            "/(replication-actors|services)/target/|/tidemark-(replication-actors|services)-");
+            "/(replication-actors|services|backup)/target/|/tidemark-(replication-actors|services|backup)-");
     return classes.stream()
+        // Like the persistence module, this package is the way to the storage, and blocks on it.
+        .filter(it -> !isBelow(it, "internal.archive"))
         .filter(it -> location.matcher(it.getSource().orElseThrow().getUri().toString()).find());
   }
 

@@ -8,6 +8,7 @@ import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.internal.text.EscapingLogger;
 import java.lang.reflect.InvocationTargetException;
@@ -34,6 +35,9 @@ public final class NodeServices implements NodeObserver {
   /** The entry of the module {@code tidemark-services}, which serves all internal topics. */
   private static final String SERVICES_MODULE = "services";
 
+  /** The entry of the module {@code tidemark-backup}. */
+  private static final String BACKUP_MODULE = "backup";
+
   private final int brokerId;
   private final Map<String, NodeService> byModule = new TreeMap<>();
   private boolean hasWarned;
@@ -49,6 +53,7 @@ public final class NodeServices implements NodeObserver {
         byModule.put(module, instantiate(reader, path, node));
       }
     }
+    byModule.computeIfAbsent(BACKUP_MODULE, module -> new MissingBackups(node));
   }
 
   private static NodeService instantiate(SettingsReader reader, String path, NodeContext node) {
@@ -76,6 +81,16 @@ public final class NodeServices implements NodeObserver {
   /** Returns whether this node can serve the partitions of internal topics as their leader. */
   public boolean servesInternalTopics() {
     return byModule.containsKey(SERVICES_MODULE);
+  }
+
+  /** Returns the backup module's service, or its stand-in if the module is missing. */
+  public NodeBackups backups() {
+    return find(NodeBackups.class).orElseThrow();
+  }
+
+  /** Returns what this node asks of a new cluster when it registers. */
+  public RestoreOrder restoreOrder() {
+    return backups().restoreOrder();
   }
 
   public void start() {

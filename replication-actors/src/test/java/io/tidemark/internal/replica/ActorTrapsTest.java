@@ -120,7 +120,7 @@ class ActorTrapsTest {
             broker.getRef(),
             PartitionId::toString,
             new RequestGate(Authorizer.ALLOW_ALL, partition -> ""),
-            null);
+            new UnusedBackups());
     replica = kit.spawn(PartitionReplica.create(node, PARTITION));
   }
 

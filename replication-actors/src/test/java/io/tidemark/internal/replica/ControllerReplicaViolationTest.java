@@ -9,11 +9,10 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.LoggingTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
-import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.ControllerSettings;
-import io.tidemark.internal.controller.actor.BackupMessage;
+import io.tidemark.internal.controller.actor.ControllerBackups;
 import io.tidemark.internal.controller.actor.ControllerReplica;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.controller.member.QuorumMemberDirectory;
@@ -22,6 +21,7 @@ import io.tidemark.internal.invariant.Invariant;
 import io.tidemark.internal.invariant.InvariantError;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -33,6 +33,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -56,11 +57,35 @@ class ControllerReplicaViolationTest {
           ConfigFactory.parseString(ActorTrapsTest.CONFIG + REMOTING)
               .withFallback(ConfigFactory.load()));
   private final TestProbe<ControllerResponse> responses = kit.createTestProbe();
-  private final TestProbe<ActorRef<BackupMessage>> activations = kit.createTestProbe();
+  private final TestProbe<ControllerBackups.Host> activations = kit.createTestProbe();
   private ActorRef<ReplicaMessage> controller;
 
-  /** The controller runs any decision that comes from its backup actor. */
-  private ActorRef<BackupMessage> backupActor;
+  /** The controller runs any decision that comes from its backups. */
+  private ControllerBackups.Host backupHost;
+
+  /** Backups that only tell the test when the controller has become active. */
+  private final class ActivationReporter implements ControllerBackups {
+    private final Host host;
+
+    ActivationReporter(Host host) {
+      this.host = host;
+    }
+
+    @Override
+    public void setActive(boolean active) {
+      if (active) {
+        activations.getRef().tell(host);
+      }
+    }
+
+    @Override
+    public void handleMetadataChanged() {}
+
+    @Override
+    public void handleRequest(ControllerRequest request, Consumer<ControllerResponse> respond) {
+      throw new AssertionError("unexpected " + request);
+    }
+  }
 
   @BeforeEach
   void useDisk() {
@@ -123,7 +148,8 @@ class ControllerReplicaViolationTest {
   }
 
   private ReplicaMessage deciding(MetadataDecision decision) {
-    return new ControllerReplica.Decide(backupActor, decision, responses.getRef()::tell);
+    return new ControllerBackups.Callback(
+        () -> backupHost.submit().accept(decision, responses.getRef()::tell));
   }
 
   private void startController() {
@@ -139,15 +165,10 @@ class ControllerReplicaViolationTest {
             newDirectory(),
             kit.system().ignoreRef(),
             (voters, image) -> {},
-            owner ->
-                Behaviors.setup(
-                    context -> {
-                      activations.getRef().tell(context.getSelf());
-                      return Behaviors.ignore();
-                    }),
+            ActivationReporter::new,
             /* isUnreachableForPeers= */ () -> false);
     controller = kit.spawn(ControllerReplica.create(setup));
-    backupActor = activations.receiveMessage(TIMEOUT);
+    backupHost = activations.receiveMessage(TIMEOUT);
   }
 
   private static QuorumMemberDirectory newDirectory() {

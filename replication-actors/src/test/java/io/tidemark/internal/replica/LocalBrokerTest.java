@@ -106,7 +106,7 @@ class LocalBrokerTest {
                     node.getRef(),
                     PartitionId::toString,
                     gate,
-                    null),
+                    new UnusedBackups()),
                 PARTITION));
     lead(1);
     node.awaitAssert(

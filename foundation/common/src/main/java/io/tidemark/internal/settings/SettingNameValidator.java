@@ -52,16 +52,21 @@ public final class SettingNameValidator {
 
   /** Maps a block of settings to its module, so that an error can name a missing dependency. */
   private static final Map<String, String> MODULES =
-      Map.of(
-          "tidemark.kafka", "tidemark-kafka-protocol",
-          "tidemark.management", "tidemark-management",
-          "tidemark.entities", "tidemark-entities",
-          "tidemark.lease", "tidemark-machines",
-          "tidemark.controller", "tidemark-cluster-config",
-          "tidemark.replication", "tidemark-cluster-config",
-          "tidemark.security", "tidemark-protocol",
-          "tidemark.client", "tidemark-client",
-          "tidemark.storage", "tidemark-persistence");
+      Map.ofEntries(
+          Map.entry("tidemark.backup", "tidemark-backup"),
+          Map.entry("tidemark.restore", "tidemark-backup"),
+          Map.entry("tidemark.backup-dispatcher", "tidemark-backup"),
+          Map.entry("tidemark.restore-dispatcher", "tidemark-backup"),
+          Map.entry("tidemark.read-ahead-dispatcher", "tidemark-backup"),
+          Map.entry("tidemark.kafka", "tidemark-kafka-protocol"),
+          Map.entry("tidemark.management", "tidemark-management"),
+          Map.entry("tidemark.entities", "tidemark-entities"),
+          Map.entry("tidemark.lease", "tidemark-machines"),
+          Map.entry("tidemark.controller", "tidemark-cluster-config"),
+          Map.entry("tidemark.replication", "tidemark-cluster-config"),
+          Map.entry("tidemark.security", "tidemark-protocol"),
+          Map.entry("tidemark.client", "tidemark-client"),
+          Map.entry("tidemark.storage", "tidemark-persistence"));
 
   private static final String MERGE_HINT =
       "If you build a single jar, let the build merge all files named reference.conf";

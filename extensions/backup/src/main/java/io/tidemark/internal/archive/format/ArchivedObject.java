@@ -9,6 +9,7 @@ import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.encoding.BinarySearch;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.replication.ReplicaEffect;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Supplier;
@@ -28,7 +29,7 @@ public record ArchivedObject(
     PartitionFolder folder, ObjectName name, ObjectTrailer trailer, @Nullable ByteBuffer content) {
 
   /** The maximum size of a range, the unit of a download, unless a single batch is larger. */
-  public static final int RANGE_BYTES = 4 << 20;
+  public static final int RANGE_BYTES = ReplicaEffect.ReadBackup.RANGE_BYTES;
 
   /**
    * How much of a trailer is downloaded at first. A larger trailer takes a second read, after its

@@ -35,7 +35,7 @@ public final class ObjectStores {
     }
     if (uri.getScheme().equals("s3")) {
       throw new IllegalArgumentException(
-          "a store in S3 needs the dependency io.tidemark:tidemark-s3; add it to the application");
+          "a store in S3 needs the dependency tidemark-s3; add it to the application");
     }
     throw new IllegalArgumentException(
         "no store has the scheme %s; use a directory or s3://BUCKET/PREFIX"

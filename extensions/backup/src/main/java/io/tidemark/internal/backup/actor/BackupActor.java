@@ -17,8 +17,6 @@ import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
 import io.tidemark.internal.clock.actor.ClusterClock;
-import io.tidemark.internal.controller.actor.BackupMessage;
-import io.tidemark.internal.controller.actor.ControllerReplica;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -42,16 +40,24 @@ import org.jspecify.annotations.Nullable;
  * controller's actor. It provides that logic with timers and messaging, and runs blocking object
  * store operations on a separate dispatcher, so that a slow store never delays the controller.
  */
-public final class BackupActor extends AbstractBehavior<BackupMessage> implements BackupPort {
+final class BackupActor extends AbstractBehavior<BackupMessage> implements BackupPort {
 
   private static final Duration TICK = Duration.ofMillis(100);
 
   /** The settings and services that the node provides to this actor. */
-  public record Setup(
+  record Setup(
       BackupSettings settings,
       BackupCatalogProvider catalogs,
       RemoteReplicas replicas,
       long processId) {}
+
+  /** Passes this actor's metadata changes to the controller, which responds on its own thread. */
+  interface Controller {
+    void submit(
+        ActorRef<BackupMessage> sender,
+        MetadataDecision decision,
+        Consumer<ControllerResponse> respond);
+  }
 
   private record Tick() implements BackupMessage, DeadLetterSuppression {}
 
@@ -61,7 +67,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
       implements BackupMessage, DeadLetterSuppression {}
 
   private final Setup setup;
-  private final ActorRef<ReplicaMessage> controller;
+  private final Controller controller;
   private final TimerScheduler<BackupMessage> timers;
   private final ActorRef<ReplicaMessage.Reply> replies;
   private final ActorRef<BackupMessage> self = getContext().getSelf();
@@ -85,7 +91,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
       ActorContext<BackupMessage> context,
       TimerScheduler<BackupMessage> timers,
       Setup setup,
-      ActorRef<ReplicaMessage> controller) {
+      Controller controller) {
     super(context);
     context.setLoggerName(NodeLoggerNames.BACKUP);
     this.setup = setup;
@@ -95,7 +101,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
     this.replies = context.messageAdapter(ReplicaMessage.Reply.class, ResponseReceived::new);
   }
 
-  public static Behavior<BackupMessage> create(Setup setup, ActorRef<ReplicaMessage> controller) {
+  static Behavior<BackupMessage> create(Setup setup, Controller controller) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(timers -> new BackupActor(context, timers, setup, controller)));
@@ -183,7 +189,7 @@ public final class BackupActor extends AbstractBehavior<BackupMessage> implement
 
   @Override
   public void submitChange(MetadataDecision decision, Consumer<ControllerResponse> onResponse) {
-    controller.tell(new ControllerReplica.Decide(self, decision, bindToActor(onResponse)));
+    controller.submit(self, decision, bindToActor(onResponse));
   }
 
   @Override

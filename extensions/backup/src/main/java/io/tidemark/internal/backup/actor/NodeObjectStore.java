@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * operations block, so they run on bounded thread pools with timeouts. The threads are daemons, so
  * a hanging store does not keep the JVM alive.
  */
-public final class NodeObjectStore implements AutoCloseable {
+final class NodeObjectStore implements AutoCloseable {
 
   private static final Duration ANNOUNCEMENT_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration UPLOAD_TIMEOUT = Duration.ofMinutes(15);

@@ -1,6 +1,7 @@
 package io.tidemark.internal.backup.actor;
 
 import akka.actor.typed.ActorSystem;
+import io.tidemark.cluster.internal.NodeContext;
 import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.internal.archive.ArchiveSettings;
@@ -62,17 +63,12 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
   private volatile boolean hadMismatch;
   private volatile long leaseExpiryMs = Long.MIN_VALUE;
 
-  ObjectStoreConnector(
-      ActorSystem<?> system,
-      TidemarkSettings settings,
-      @Nullable ArchiveSettings archiveSettings,
-      BackupSettings backup,
-      NodeMetadataCache metadataCache) {
-    this.backup = backup;
-    this.system = system;
-    this.settings = settings;
-    this.metadataCache = metadataCache;
-
+  ObjectStoreConnector(NodeContext node, BackupModuleSettings moduleSettings) {
+    this.system = node.system();
+    this.settings = node.settings();
+    this.backup = moduleSettings.backup();
+    this.metadataCache = node.metadata();
+    ArchiveSettings archiveSettings = moduleSettings.archive();
     if (archiveSettings == null) {
       layers = null;
     } else {
@@ -93,6 +89,12 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
       layers = new StoreLayers(shared, fenced, archive);
       system.classicSystem().registerOnTermination((Runnable) archive::close);
     }
+  }
+
+  /**
+   * Begins to announce this node in the store, and to compare its setting with the controller's.
+   */
+  void start() {
     system
         .scheduler()
         .scheduleWithFixedDelay(
@@ -133,7 +135,7 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
               (store == null
                       ? "this node has no tidemark.backup.url, so it uploads nothing"
                       : "the controller has no tidemark.backup.url, so it takes no backups")
-                  + ". Give all nodes the same setting");
+                  + ". Give all nodes the same setting, and the dependency tidemark-backup");
     } else {
       BackgroundFailures.get(system).clear(TASK_NAME);
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * blocks on the object store, so it runs on a separate dispatcher, and the result returns to the
  * replica's actor as a message.
  */
-public final class ReplicaBackupReader {
+final class ReplicaBackupReader {
 
   private static final String DISPATCHER = "tidemark.restore-dispatcher";
 

@@ -15,13 +15,23 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-public final class StoreReplicaBackups implements ReplicaBackups {
+/**
+ * Executes one replica's work on the object store. It passes uploads to {@link ArchiveAccess} and
+ * the downloads of a restore to {@link ReplicaBackupReader}, and turns their results into inputs
+ * for the replica's core.
+ */
+final class StoreReplicaBackups implements ReplicaBackups {
   private final ActorContext<ReplicaMessage> context;
   private final ArchiveAccess archive;
   private final ReplicaBackupReader backup;
   private final Consumer<Throwable> failureListener;
 
-  public StoreReplicaBackups(
+  /**
+   * Creates the instance for the replica whose actor has this context.
+   *
+   * @param store the store to upload to; null on a node without one
+   */
+  StoreReplicaBackups(
       ActorContext<ReplicaMessage> context,
       PartitionId partition,
       LogAccess log,
@@ -38,8 +48,10 @@ public final class StoreReplicaBackups implements ReplicaBackups {
   public void execute(ReplicaEffect.Maintenance effect) {
     if (effect instanceof RunArchiveTask run) {
       archive.run(run.task());
+    } else if (effect instanceof ReplicaEffect.ReadBackup read) {
+      backup.startRead(read, context);
     } else {
-      backup.startRead((ReplicaEffect.ReadBackup) effect, context);
+      throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
 
@@ -48,17 +60,18 @@ public final class StoreReplicaBackups implements ReplicaBackups {
       ReceiveBuilder<ReplicaMessage> handlers,
       Function<ReplicaInput, Behavior<ReplicaMessage>> runCore) {
     return handlers
-        .onMessage(
-            ArchiveAccess.TaskCompleted.class,
-            task -> {
-              if (task.failure() != null) {
-                failureListener.accept(task.failure());
-              }
-              return runCore.apply(task.input());
-            })
+        .onMessage(ArchiveAccess.TaskCompleted.class, task -> runCore.apply(completeTask(task)))
         .onMessage(
             ReplicaBackupReader.ReadCompleted.class,
             read -> runCore.apply(backup.completeRead(read)));
+  }
+
+  /** Reports the failure of an operation on the object store, if any, and returns its result. */
+  private ReplicaInput completeTask(ArchiveAccess.TaskCompleted task) {
+    if (task.failure() != null) {
+      failureListener.accept(task.failure());
+    }
+    return task.input();
   }
 
   @Override

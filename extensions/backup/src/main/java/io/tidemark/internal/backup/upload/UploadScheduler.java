@@ -107,6 +107,7 @@ public final class UploadScheduler implements Uploads {
   }
 
   /** Returns the offset up to which the store has all records from the log start offset onwards. */
+  @Override
   public long archivedOffset() {
     return Math.max(
         writer.log().startOffset(), progress == null ? 0 : progress.uploadedEndOffset());
@@ -116,6 +117,7 @@ public final class UploadScheduler implements Uploads {
    * Returns why the store lacks records, or null if it works. A successful listing alone does not
    * clear an upload failure, because a full store can still be listed.
    */
+  @Override
   public @Nullable String failure() {
     return failure;
   }
@@ -124,6 +126,7 @@ public final class UploadScheduler implements Uploads {
    * Returns whether the upload of a base is under way, which a compaction pass would force to begin
    * again.
    */
+  @Override
   public boolean isUploadingBase() {
     if (failure != null) {
       return false;
@@ -135,6 +138,7 @@ public final class UploadScheduler implements Uploads {
   }
 
   /** Uploads the records below this offset as soon as their transactions have ended. */
+  @Override
   public void requestUpload(long offset) {
     requestedOffset = Math.max(requestedOffset, offset);
   }
@@ -143,6 +147,7 @@ public final class UploadScheduler implements Uploads {
    * Handles the controller's report that the store lacks records below this offset. If they count
    * as uploaded, an object may have been lost, so the store is listed again.
    */
+  @Override
   public void handleMissingRecords(long offset, long now) {
     if (offset <= archivedOffset()) {
       nextListingNanos = Math.min(nextListingNanos, now);
@@ -150,6 +155,7 @@ public final class UploadScheduler implements Uploads {
   }
 
   /** Starts a listing or an upload if one is due. Call this after every input to the leader. */
+  @Override
   public void maybeStartTask(ReplicaTopicConfig topic, ReplicaStep step) {
     if (!leader.isStarted()) {
       return;
@@ -283,6 +289,7 @@ public final class UploadScheduler implements Uploads {
    * Handles the result of an upload or listing, and returns whether the archived offset may have
    * changed.
    */
+  @Override
   public boolean handleResult(ReplicaInput.UploadResult input, ReplicaStep step) {
     var result = (ArchiveTaskCompleted) input;
     if (result.task() != runningTask) {
@@ -338,6 +345,7 @@ public final class UploadScheduler implements Uploads {
     nextListingNanos = 0;
   }
 
+  @Override
   public long nextDeadline() {
     long nextTask =
         runningTask != null || !leader.isStarted()

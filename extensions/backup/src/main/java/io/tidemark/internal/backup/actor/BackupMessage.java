@@ -1,4 +1,4 @@
-package io.tidemark.internal.controller.actor;
+package io.tidemark.internal.backup.actor;
 
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -9,7 +9,7 @@ import java.util.function.Consumer;
  * A message to the actor that coordinates backups and restores, which runs only on the active
  * controller's node.
  */
-public interface BackupMessage {
+interface BackupMessage {
 
   /**
    * Carries the committed metadata and the number of voters. It is the actor's first message, and
