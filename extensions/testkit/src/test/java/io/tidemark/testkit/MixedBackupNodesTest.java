@@ -225,7 +225,7 @@ class MixedBackupNodesTest {
 
   private boolean isPausedOnAnyNode() {
     return IDS.stream()
-        .anyMatch(id -> Node.of(cluster.node(id)).context().metadata().image().backups().pausesSideEffects());
+        .anyMatch(id -> Node.of(cluster.node(id)).broker().image().backups().pausesSideEffects());
   }
 
   private List<String> problemsOf(int node) {
