@@ -15,6 +15,7 @@ import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicException;
+import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machine.Command;
@@ -122,7 +123,7 @@ class MachinesTest {
   }
 
   private static MachinesStatus status(int node, MachineType<?, ?> type) {
-    return Node.of(TIDEMARK.node(node)).standbys().status().stream()
+    return Services.of(Node.of(TIDEMARK.node(node))).standbys().status().stream()
         .filter(it -> it.topic().equals(type.topic()))
         .map(it -> (MachinesStatus) it.state())
         .findFirst()

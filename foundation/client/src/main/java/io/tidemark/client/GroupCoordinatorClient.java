@@ -100,6 +100,10 @@ final class GroupCoordinatorClient {
             remainingTime.get())
         .thenCompose(
             topic -> {
+              if (topic.error() != ErrorCode.NONE) {
+                return CompletableFuture.<GroupResponse>completedFuture(
+                    new GroupResponse.Failed(topic.error(), topic.explainError()));
+              }
               String address = topic.brokers().get(coordinatorOf(request, topic.partitions()));
               if (address == null || remainingTime.get().isZero()) {
                 return CompletableFuture.completedFuture(

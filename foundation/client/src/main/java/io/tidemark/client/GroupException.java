@@ -18,6 +18,7 @@ import io.tidemark.common.TidemarkException;
  *       ErrorCode#INVALID_COMMIT_OFFSET_SIZE}
  *   <li>A failure of the consumer: {@link ErrorCode#HANDLER_FAILED}, {@link
  *       ErrorCode#UNKNOWN_SERVER_ERROR}
+ *   <li>A missing dependency: {@link ErrorCode#SERVICES_MISSING}
  *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#CLIENT_CLOSED}
  * </ul>
  */

@@ -173,12 +173,13 @@ final class MetadataClient {
                 METADATA_RETRY_AFTER,
                 isFinal),
             noResponse -> new TopicException(noResponse.error(), topic, noResponse.getMessage()))
-        .thenApply(MetadataClient::requireAuthorized);
+        .thenApply(MetadataClient::requireDescribed);
   }
 
-  private static TopicDescribed requireAuthorized(TopicDescribed metadata) {
-    if (metadata.error() != ErrorCode.NONE) {
-      throw new TopicException(metadata.error(), metadata.topic(), TopicException.NOT_AUTHORIZED);
+  private static TopicDescribed requireDescribed(TopicDescribed metadata) {
+    // An internal topic can still be described after the services were removed from all nodes.
+    if (metadata.error() != ErrorCode.NONE && metadata.topicId() == null) {
+      throw new TopicException(metadata.error(), metadata.topic(), metadata.explainError());
     }
     return metadata;
   }

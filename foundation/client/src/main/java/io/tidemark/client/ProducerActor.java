@@ -216,8 +216,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private Behavior<Command> onMetadataReceived(MetadataReceived described) {
     TopicDescribed metadata = described.topic();
     if (metadata.error() != ErrorCode.NONE) {
-      return execute(
-          core.handleAuthorizationFailure(metadata.error(), TopicException.NOT_AUTHORIZED));
+      return execute(core.handleAuthorizationFailure(metadata.error(), metadata.explainError()));
     }
     brokerAddresses = metadata.brokers();
     topicDiscovery.handleMetadata(topic, metadata.topicId() != null, now());

@@ -230,7 +230,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       core.cancelRead();
       while (!requests.isEmpty()) {
         failCurrentRequest(
-            new ReadException(metadata.error(), topic, partition, TopicException.NOT_AUTHORIZED));
+            new ReadException(metadata.error(), topic, partition, metadata.explainError()));
       }
       return this;
     }

@@ -29,8 +29,6 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TopicException extends TidemarkException {
 
-  static final String NOT_AUTHORIZED = "this client is not authorized for the topic; add an ACL";
-
   TopicException(ErrorCode error, @Nullable String topic, String reason) {
     super(
         error,

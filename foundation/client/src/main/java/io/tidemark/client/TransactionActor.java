@@ -14,6 +14,7 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.client.internal.core.producer.TransactionCore;
 import io.tidemark.client.internal.core.producer.TransactionEffect;
 import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
@@ -142,8 +143,10 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
   private Behavior<Command> onMetadataReceived(MetadataReceived described) {
     TopicDescribed topic = described.topic();
     String name = requireNonNull(topic.topic(), "this actor names a topic in every request");
+    if (topic.error() == ErrorCode.SERVICES_MISSING) {
+      return execute(core.handleMissingCoordinators(topic.error(), topic.explainError(), now()));
+    }
     brokerAddresses.putAll(topic.brokers());
-
     return execute(core.handleMetadata(name, topic.topicId(), topic.partitions(), now()));
   }
 

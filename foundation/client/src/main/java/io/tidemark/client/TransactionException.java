@@ -17,6 +17,7 @@ import io.tidemark.common.TidemarkException;
  *       ErrorCode#INVALID_REQUEST}, {@link ErrorCode#OVERLOADED}
  *   <li>Missing permissions: {@link ErrorCode#TRANSACTIONAL_ID_AUTHORIZATION_FAILED}, {@link
  *       ErrorCode#TOPIC_AUTHORIZATION_FAILED}, {@link ErrorCode#GROUP_AUTHORIZATION_FAILED}
+ *   <li>A missing dependency: {@link ErrorCode#SERVICES_MISSING}
  *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#CLIENT_CLOSED}
  * </ul>
  */

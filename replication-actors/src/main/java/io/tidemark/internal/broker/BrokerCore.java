@@ -462,7 +462,7 @@ public final class BrokerCore {
   /** Creates an internal topic, such as that of consumer groups, when a client first needs it. */
   private void maybeCreateInternalTopic(
       @Nullable String topic, long nowNanos, List<BrokerEffect> effects) {
-    if (topic == null || !TopicName.INTERNAL.contains(topic)) {
+    if (topic == null || !TopicName.INTERNAL.contains(topic) || image.lacksServices()) {
       return;
     }
     if (metadataCache.mayLackTopic(topic) && nowNanos >= nextTopicCreationNanos) {

@@ -176,7 +176,8 @@ final class BrokerLifecycle {
             registration.version(),
             registration.minLevel(),
             registration.maxLevel(),
-            registration.restore());
+            registration.restore(),
+            registration.withoutServices());
     phase = Phase.REGISTERING;
     brokerEpoch = -1;
     request.complete(nowNanos);

@@ -4,6 +4,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.BrokerMessage.TopicsListed;
@@ -99,8 +100,11 @@ final class BrokerMetadataCache {
             .filter(broker -> !broker.fenced())
             .map(RegisteredBroker::id)
             .toList();
+    // Only the broker can tell a coordinator that is being elected from one that will never exist.
+    boolean lacksCoordinators =
+        name != null && TopicName.INTERNAL.contains(name) && image.lacksServices();
     return new TopicDescribed(
-        ErrorCode.NONE,
+        lacksCoordinators ? ErrorCode.SERVICES_MISSING : ErrorCode.NONE,
         name,
         topic == null ? null : topic.id(),
         topic == null ? 0 : PartitionViewTracker.maxBatchBytes(image, topic.config()),

@@ -1,6 +1,7 @@
 package io.tidemark.internal.metadata;
 
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerRegistered;
@@ -367,6 +368,27 @@ public record MetadataImage(
     return brokers.values().stream()
         .filter(it -> nodes.stateOf(it.id()).mode() == NodeState.Mode.ACTIVE)
         .toList();
+  }
+
+  /**
+   * Returns whether a broker has the code that a leader of this topic needs. An internal topic
+   * needs the module {@code tidemark-services}, and a node without it can only follow.
+   */
+  public boolean mayLead(int brokerId, String topic) {
+    return !nodes.stateOf(brokerId).withoutServices() || !TopicName.isInternal(topic);
+  }
+
+  /**
+   * Returns whether the cluster has nodes with storage, and all of them lack the services. A node
+   * that is down counts as it last registered, so a restart does not change the result.
+   */
+  public boolean lacksServices() {
+    List<NodeState> withStorage =
+        brokers.keySet().stream()
+            .map(nodes::stateOf)
+            .filter(node -> node.mode() != NodeState.Mode.NO_STORAGE)
+            .toList();
+    return !withStorage.isEmpty() && withStorage.stream().allMatch(NodeState::withoutServices);
   }
 
   /** Returns the registered brokers by the UIDs of their actor systems. */

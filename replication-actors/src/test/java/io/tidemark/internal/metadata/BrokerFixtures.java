@@ -110,7 +110,8 @@ public final class BrokerFixtures {
         BuildVersion.CURRENT.version(),
         BuildVersion.CURRENT.minLevel(),
         BuildVersion.CURRENT.maxLevel(),
-        RestoreOrder.NONE);
+        RestoreOrder.NONE,
+        /* withoutServices= */ false);
   }
 
   /** Returns the metadata record that registers a broker without a rack. */
@@ -176,6 +177,7 @@ public final class BrokerFixtures {
         build.version(),
         build.minLevel(),
         build.maxLevel(),
-        order);
+        order,
+        /* withoutServices= */ false);
   }
 }

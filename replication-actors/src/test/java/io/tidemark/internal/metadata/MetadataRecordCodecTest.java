@@ -106,7 +106,12 @@ class MetadataRecordCodecTest {
           new MetadataRecord.NodeChanged(
               1,
               new NodeState(
-                  NodeState.Mode.DRAINING, true, NodeState.Disk.FULL, 2, NodeState.Vote.GROWN)),
+                  NodeState.Mode.DRAINING,
+                  true,
+                  NodeState.Disk.FULL,
+                  2,
+                  NodeState.Vote.GROWN,
+                  /* withoutServices= */ true)),
           new MetadataRecord.DirectoriesSeen(List.of(new MetadataRecord.DirectorySeen(ID, 7))),
           new MetadataRecord.SettingsChanged(SettingsOwner.broker(1), Map.of("rate", "1")),
           new MetadataRecord.QuorumRecovered(3),

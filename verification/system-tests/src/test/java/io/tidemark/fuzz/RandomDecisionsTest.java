@@ -110,7 +110,8 @@ class RandomDecisionsTest {
               /* version= */ "",
               /* minLevel= */ 1,
               BuildVersion.CURRENT.maxLevel(),
-              RestoreOrder.NONE));
+              RestoreOrder.NONE,
+              /* withoutServices= */ false));
     }
     sendHeartbeats();
     for (String name : List.of(TopicName.GROUPS, TopicName.TRANSACTIONS)) {

@@ -37,7 +37,8 @@ public sealed interface BrokerMessage {
    * The metadata of a topic and of the brokers, in response to {@link DescribeTopic}.
    *
    * @param error BROKER_NOT_AVAILABLE when this broker has no metadata yet; other brokers may have
-   *     it
+   *     it. SERVICES_MISSING for the topic of consumer groups or transactions when no node can run
+   *     their coordinators; the other fields are valid then
    * @param topicId null when this broker does not know the topic
    * @param maxBatchBytes maximum batch size that the topic and the transport of every broker accept
    * @param partitions the partitions by number; empty when this broker does not know the topic
@@ -55,6 +56,13 @@ public sealed interface BrokerMessage {
       List<Integer> unfenced,
       int controllerId)
       implements ControlMessage {
+
+    /** Explains an {@link #error} that a retry cannot remove, and says what to do. */
+    public String explainError() {
+      return error == ErrorCode.SERVICES_MISSING
+          ? "consumer groups and transactions need the module tidemark-services, which no node of the cluster has. Add that dependency to the application of each node"
+          : "this client is not authorized for the topic; add an ACL";
+    }
 
     /** Creates the response of a broker that has just started and has no metadata yet. */
     public static TopicDescribed notReady(@Nullable String topic) {

@@ -128,20 +128,29 @@ public final class MetadataBatchBuilder {
       return new PartitionLeaderElection(Map.of(), topic.config());
     }
     List<Integer> offline = image.requirePartition(partition).offline();
+    IntPredicate mayLead = id -> image.mayLead(id, topic.name());
     IntPredicate isLoaded =
         id -> !TopicName.hasStandbys(topic.name()) || standbys.isLoaded(partition, id);
     Predicate<ReplicaAssignment> awaitsLoading =
         assignment -> standbys.delaysReassignment(partition, assignment, image);
     Predicate<ReplicaAssignment> awaitsExternalCalls =
         assignment -> standbys.awaitsExternalCalls(partition, assignment, image);
-    if (offline.isEmpty()) {
-      return new PartitionLeaderElection(
-          image.brokers(), topic.config(), isLoaded, awaitsLoading, awaitsExternalCalls);
+    return new PartitionLeaderElection(
+        brokersWithFenced(offline),
+        topic.config(),
+        mayLead,
+        isLoaded,
+        awaitsLoading,
+        awaitsExternalCalls);
+  }
+
+  private Map<Integer, RegisteredBroker> brokersWithFenced(List<Integer> fenced) {
+    if (fenced.isEmpty()) {
+      return image.brokers();
     }
     Map<Integer, RegisteredBroker> brokers = new HashMap<>(image.brokers());
-    offline.forEach(id -> brokers.computeIfPresent(id, (same, broker) -> broker.asFenced(false)));
-    return new PartitionLeaderElection(
-        brokers, topic.config(), isLoaded, awaitsLoading, awaitsExternalCalls);
+    fenced.forEach(id -> brokers.computeIfPresent(id, (same, broker) -> broker.asFenced(false)));
+    return brokers;
   }
 
   /**

@@ -7,6 +7,7 @@ import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -21,6 +22,10 @@ import java.util.function.Predicate;
  * replicas that have left the ISR but still have all committed records, so they can lead without
  * data loss. This class chooses leaders only from the ISR. If no member is live, the partition has
  * no leader until {@code LogComparisonElections} has compared the replicas' logs.
+ *
+ * <p>A replica of an internal topic on a node without the services is <em>follower-only</em>. It
+ * joins the ISR like any other, so that the partition keeps its durability and accepts writes
+ * during a rolling deployment, but it is never chosen as the leader.
  *
  * <p>Every change preserves the following invariants, in which min ISR is the topic's minimum
  * number of in-sync replicas. ISR and ELR are disjoint subsets of the replicas. The ELR is empty
@@ -50,6 +55,7 @@ public final class PartitionLeaderElection {
 
   private final Map<Integer, RegisteredBroker> brokers;
   private final TopicConfig config;
+  private final IntPredicate mayLead;
   private final IntPredicate isLoaded;
   private final Predicate<ReplicaAssignment> awaitsLoading;
   private final Predicate<ReplicaAssignment> awaitsExternalCalls;
@@ -62,7 +68,17 @@ public final class PartitionLeaderElection {
    *     this partition is offline counts as fenced
    */
   public PartitionLeaderElection(Map<Integer, RegisteredBroker> brokers, TopicConfig config) {
-    this(brokers, config, broker -> true, assignment -> false, assignment -> false);
+    this(brokers, config, broker -> true);
+  }
+
+  /**
+   * Creates the election rules for a new partition, which may have follower-only replicas.
+   *
+   * @param mayLead false for the follower-only replicas
+   */
+  public PartitionLeaderElection(
+      Map<Integer, RegisteredBroker> brokers, TopicConfig config, IntPredicate mayLead) {
+    this(brokers, config, mayLead, broker -> true, assignment -> false, assignment -> false);
   }
 
   /**
@@ -76,11 +92,13 @@ public final class PartitionLeaderElection {
   PartitionLeaderElection(
       Map<Integer, RegisteredBroker> brokers,
       TopicConfig config,
+      IntPredicate mayLead,
       IntPredicate isLoaded,
       Predicate<ReplicaAssignment> awaitsLoading,
       Predicate<ReplicaAssignment> awaitsExternalCalls) {
     this.brokers = brokers;
     this.config = config;
+    this.mayLead = mayLead;
     this.isLoaded = isLoaded;
     this.awaitsLoading = awaitsLoading;
     this.awaitsExternalCalls = awaitsExternalCalls;
@@ -91,7 +109,7 @@ public final class PartitionLeaderElection {
    */
   public PartitionState initialState(List<Integer> replicas, boolean pinned) {
     List<Integer> isr = replicas.stream().filter(this::isLive).toList();
-    int leader = isr.isEmpty() ? PartitionState.NO_LEADER : isr.get(0);
+    int leader = isr.stream().filter(mayLead::test).findFirst().orElse(PartitionState.NO_LEADER);
     return new PartitionState(
         replicas,
         isr,
@@ -159,7 +177,7 @@ public final class PartitionLeaderElection {
   public Optional<PartitionState> handleControlledShutdown(PartitionState state, int brokerId) {
     Set<Integer> isr = new HashSet<>(state.isr());
     isr.remove(brokerId);
-    if (isr.stream().noneMatch(this::isLive)) {
+    if (isr.stream().noneMatch(this::canTakeOver)) {
       return elect(state);
     }
     return computeNextState(state, isr, state.recovering());
@@ -205,10 +223,18 @@ public final class PartitionLeaderElection {
 
   /**
    * Returns the replicas whose brokers are neither fenced nor shutting down, in the order of the
-   * assignment.
+   * assignment, but with the follower-only replicas last.
    */
   public List<Integer> liveReplicas(PartitionState state) {
-    return filterInOrder(state.replicas(), this::isLive);
+    return state.replicas().stream()
+        .filter(this::isLive)
+        .sorted(Comparator.comparing(id -> !mayLead(id)))
+        .toList();
+  }
+
+  /** Returns false for a follower-only replica. */
+  public boolean mayLead(int brokerId) {
+    return mayLead.test(brokerId);
   }
 
   /**
@@ -250,7 +276,7 @@ public final class PartitionLeaderElection {
   public Optional<PartitionState> electPreferred(PartitionState state) {
     Optional<Integer> first =
         state.replicas().stream()
-            .filter(id -> state.isr().contains(id) && isLive(id) && isLoaded.test(id))
+            .filter(id -> state.isr().contains(id) && canTakeOver(id) && isLoaded.test(id))
             .findFirst();
     return first
         .filter(id -> state.leader() != PartitionState.NO_LEADER && id != state.leader())
@@ -307,7 +333,7 @@ public final class PartitionLeaderElection {
     }
     LeaderAndIsr chosen = chooseLeader(before.leader(), assignment.replicas(), isr);
     ReplicaAssignment nextAssignment =
-        assignment.isInProgress() && awaitsLoading.test(assignment)
+        assignment.isInProgress() && mustKeepOldReplicas(assignment)
             ? assignment
             : assignment.completeIfInSync(chosen.isr());
     // Completing a reassignment may remove the chosen leader, so choose again in that case.
@@ -360,6 +386,11 @@ public final class PartitionLeaderElection {
     return hasChanged(before, after) ? Optional.of(after) : Optional.empty();
   }
 
+  /** Returns whether none of a reassignment's target replicas could serve as the leader yet. */
+  private boolean mustKeepOldReplicas(ReplicaAssignment assignment) {
+    return assignment.target().stream().noneMatch(this::mayLead) || awaitsLoading.test(assignment);
+  }
+
   /**
    * Computes {@link PartitionState#lastKnownElr} for a change that leaves no leader: the members of
    * the ISR and ELR when the partition last had one. The list is empty if one of them has lost its
@@ -391,7 +422,7 @@ public final class PartitionLeaderElection {
     if (isLeaderInSync && isLive(currentLeader)) {
       return new LeaderAndIsr(currentLeader, isr);
     }
-    List<Integer> live = filterInOrder(isr, this::isLive);
+    List<Integer> live = filterInOrder(isr, this::canTakeOver);
     Optional<Integer> successor =
         live.stream().filter(isLoaded::test).findFirst().or(() -> live.stream().findFirst());
     if (successor.isPresent()) {
@@ -401,7 +432,16 @@ public final class PartitionLeaderElection {
     boolean keepsLeader =
         isLeaderInSync
             && !requireNonNull(brokers.get(currentLeader), "a leader is registered").fenced();
-    return new LeaderAndIsr(keepsLeader ? currentLeader : PartitionState.NO_LEADER, isr);
+    if (keepsLeader) {
+      return new LeaderAndIsr(currentLeader, isr);
+    }
+    // The follower-only replicas leave the ISR together with the leader. If they stayed, a full ISR
+    // would empty the ELR, and the leader could not be elected again when it returns.
+    return new LeaderAndIsr(PartitionState.NO_LEADER, filterInOrder(isr, mayLead));
+  }
+
+  private boolean canTakeOver(int brokerId) {
+    return isLive(brokerId) && mayLead(brokerId);
   }
 
   private boolean isLive(int brokerId) {

@@ -143,7 +143,9 @@ public final class BrokerRegistration {
             request.version(),
             request.minLevel(),
             request.maxLevel()));
-    changes.changeNode(id, node -> node.with(modeOf(request, node.mode())));
+    changes.changeNode(
+        id,
+        node -> node.with(modeOf(request, node.mode())).withServices(!request.withoutServices()));
     StartupRestoreChanges.recordRestoreOrder(id, request.restore(), changes);
     sessions.recordHeartbeat(id, nowNanos);
     sessions.recordStatusChange(id, changes.image().nextOffset());

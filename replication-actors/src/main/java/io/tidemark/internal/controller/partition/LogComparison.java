@@ -5,6 +5,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -53,6 +54,19 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
    */
   boolean hasTwoCompleteLogs() {
     return logs.stream().filter(this::isComplete).count() >= 2;
+  }
+
+  /**
+   * Returns the winner of a clean election among the replicas that may lead, or empty if there is
+   * none. A further log on a follower-only replica is given up only if two other complete logs show
+   * that its extra records were never committed.
+   */
+  Optional<ReplicaLogEnd> furthestComplete(IntPredicate mayLead) {
+    LogComparison leaders =
+        new LogComparison(state, logs.stream().filter(it -> mayLead.test(it.brokerId())).toList());
+    return furthestComplete()
+        .filter(winner -> mayLead.test(winner.brokerId()))
+        .or(() -> leaders.hasTwoCompleteLogs() ? leaders.furthestComplete() : Optional.empty());
   }
 
   private boolean isComplete(ReplicaLogEnd log) {

@@ -209,7 +209,7 @@ public final class LogComparisonElections {
   private Optional<Reason> reasonToElect(
       PartitionId partition, PartitionState state, PartitionLeaderElection election) {
     List<Integer> live = election.liveReplicas(state);
-    if (state.leader() != PartitionState.NO_LEADER || live.isEmpty()) {
+    if (state.leader() != PartitionState.NO_LEADER || live.stream().noneMatch(election::mayLead)) {
       return Optional.empty();
     }
     if (live.stream().anyMatch(state::hasAllCommittedRecords)) {
@@ -261,12 +261,13 @@ public final class LogComparisonElections {
       LogComparison logs,
       MetadataBatchBuilder changes,
       List<ControllerEffect> effects) {
-    Optional<Integer> winner = logs.furthestComplete().map(ReplicaLogEnd::brokerId);
+    PartitionLeaderElection election = changes.electionOf(partition);
+    Optional<Integer> winner =
+        logs.furthestComplete(election::mayLead).map(ReplicaLogEnd::brokerId);
     if (winner.isEmpty()) {
       return;
     }
-    PartitionState elected =
-        changes.electionOf(partition).electCleanly(logs.state(), winner.get()).orElseThrow();
+    PartitionState elected = election.electCleanly(logs.state(), winner.get()).orElseThrow();
     // The ELR is empty if the winner can commit by itself, which makes the election final.
     boolean isProvisional = logs.missingReplicas().stream().anyMatch(elected.elr()::contains);
     changes.add(new PartitionChanged(partition, isProvisional ? elected.asProvisional() : elected));
@@ -287,12 +288,13 @@ public final class LogComparisonElections {
       LogComparison logs,
       MetadataBatchBuilder changes,
       List<ControllerEffect> effects) {
-    Optional<Integer> winner = logs.furthest().map(ReplicaLogEnd::brokerId);
+    PartitionLeaderElection election = changes.electionOf(partition);
+    Optional<Integer> winner =
+        logs.furthest().map(ReplicaLogEnd::brokerId).filter(election::mayLead);
     if (winner.isEmpty()) {
       return;
     }
-    PartitionState elected =
-        changes.electionOf(partition).electUncleanly(logs.state(), winner.get());
+    PartitionState elected = election.electUncleanly(logs.state(), winner.get());
     changes.add(new PartitionChanged(partition, elected));
     String loss =
         reason == Reason.ALL_REPLICAS_HAVE_RETURNED

@@ -144,8 +144,8 @@ public final class OfflineReplicas {
   }
 
   /**
-   * Returns whether the broker has a replica of the partition, and another live broker is in its
-   * ISR.
+   * Returns whether the broker has a replica of the partition, and another live broker that may
+   * lead it is in its ISR.
    */
   public static boolean hasOtherInSyncReplica(
       MetadataImage image, PartitionId partition, int broker) {
@@ -153,7 +153,8 @@ public final class OfflineReplicas {
     return state != null
         && state.replicas().contains(broker)
         && state.isr().stream()
-            .filter(member -> member != broker)
+            .filter(
+                member -> member != broker && image.mayLead(member, image.topicNameOf(partition)))
             .anyMatch(member -> image.requireBroker(member).isEligible());
   }
 

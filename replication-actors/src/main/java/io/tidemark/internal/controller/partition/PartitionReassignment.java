@@ -77,6 +77,13 @@ public final class PartitionReassignment {
             mode == NodeState.Mode.DRAINING ? "is draining; activate it first" : "has no storage");
       }
     }
+    if (target.stream().noneMatch(id -> changes.image().mayLead(id, request.topic()))) {
+      return reject(
+          ErrorCode.INVALID_REPLICA_ASSIGNMENT,
+          "partition %s cannot be assigned to %s: these brokers cannot lead it, because they lack the dependency tidemark-services",
+          request.partition(),
+          target);
+    }
     ReplicaAssignment targetAssignment = current.reassignTo(target).withPinned(true);
     Set<Integer> completeReplicas = new HashSet<>(state.isr());
     completeReplicas.addAll(state.elr());

@@ -4,6 +4,7 @@ import io.tidemark.internal.controller.decision.ReplicaAssignment;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Move;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.NodeState;
@@ -47,8 +48,8 @@ public final class NodeReplicaCounts {
   private final Set<Integer> degradedNodes = new HashSet<>();
 
   /**
-   * By topic ID, the nodes that run the topic's state machine type. Types that run on all nodes or
-   * on none have no entry.
+   * By topic ID, the nodes that run the topic's state machine type, or else those that have the
+   * services for an internal topic. A topic that all nodes or none can serve has no entry.
    */
   private final Map<UUID, List<Integer>> hosts = new LinkedHashMap<>();
 
@@ -72,6 +73,9 @@ public final class NodeReplicaCounts {
         hosts.put(image.requireTopic(topic).id(), running);
       }
     }
+    if (nodes.stream().anyMatch(node -> image.nodes().stateOf(node).withoutServices())) {
+      image.topicsById().values().forEach(this::addNodesWithServices);
+    }
     image
         .partitions()
         .forEach(
@@ -79,6 +83,13 @@ public final class NodeReplicaCounts {
               adjustCounts(id, state, ReplicaAssignment.of(state).target(), 1);
               degradedNodes.addAll(state.offline());
             });
+  }
+
+  private void addNodesWithServices(TopicImage topic) {
+    List<Integer> leaders = nodes.stream().filter(it -> image.mayLead(it, topic.name())).toList();
+    if (!leaders.isEmpty() && leaders.size() < nodes.size()) {
+      hosts.putIfAbsent(topic.id(), leaders);
+    }
   }
 
   private void adjustCounts(PartitionId id, PartitionState state, List<Integer> target, int delta) {
@@ -206,13 +217,21 @@ public final class NodeReplicaCounts {
 
   /**
    * Returns the partitions whose state machine type runs on some node, but on no node that has a
-   * replica of the partition.
+   * replica of the partition, and those whose reassignment would leave no replica that may lead.
    */
   List<PartitionId> partitionsWithoutHost() {
     return hosts.keySet().stream()
         .flatMap(it -> image.partitionsOf(image.requireTopic(it).name()).stream())
-        .filter(id -> countHosts(id, image.requirePartition(id).replicas()) == 0)
+        .filter(
+            id ->
+                countHosts(id, image.requirePartition(id).replicas()) == 0
+                    || targetsOnlyFollowers(id))
         .toList();
+  }
+
+  private boolean targetsOnlyFollowers(PartitionId id) {
+    return ReplicaAssignment.of(image.requirePartition(id)).target().stream()
+        .noneMatch(node -> image.mayLead(node, image.topicNameOf(id)));
   }
 
   /**

@@ -16,12 +16,14 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,6 +98,12 @@ public record NewPartitions(
           "topic '%s': no broker is available for its replicas; try again",
           topic);
     }
+    if (possibleLeaders(image).isEmpty()) {
+      return reject(
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          "topic '%s': no running node that can store it has the dependency tidemark-services. Add it to their application",
+          topic);
+    }
     if (replicationFactor < 1 || replicationFactor > brokers.size()) {
       return reject(
           ErrorCode.INVALID_REPLICATION_FACTOR,
@@ -139,21 +147,35 @@ public record NewPartitions(
   void addTo(MetadataBatchBuilder changes, int requiredBroker) {
     MetadataImage image = changes.image();
     TopicImage topicImage = image.requireTopic(topic);
+    IntPredicate mayLead = id -> image.mayLead(id, topic);
     PartitionLeaderElection election =
-        new PartitionLeaderElection(image.brokers(), topicImage.config());
+        new PartitionLeaderElection(image.brokers(), topicImage.config(), mayLead);
     PartitionLeaderElection withoutRejoining =
-        new PartitionLeaderElection(withRejoiningBrokersFenced(image), topicImage.config());
+        new PartitionLeaderElection(
+            withRejoiningBrokersFenced(image), topicImage.config(), mayLead);
+    List<Integer> leaders = possibleLeaders(image);
     boolean isPinned = !assignment.isEmpty();
     int nextPartition = topicImage.partitions();
     for (List<Integer> replicas :
         assignment.isEmpty() ? placeReplicas(topicImage.id(), image) : assignment) {
       List<Integer> placed = withRequiredBroker(requiredBroker, replicas, image);
+      if (TopicName.isInternal(topic) && Collections.disjoint(placed, leaders)) {
+        placed = withRequiredBroker(leaders.get(nextPartition % leaders.size()), placed, image);
+      }
       PartitionState state = withoutRejoining.initialState(placed, isPinned);
-      if (state.isr().isEmpty()) {
+      if (state.leader() == PartitionState.NO_LEADER) {
         state = election.initialState(placed, isPinned);
       }
       changes.add(new PartitionChanged(new PartitionId(topicImage.id(), nextPartition++), state));
     }
+  }
+
+  /** Returns the running brokers that can both get a replica of this topic and lead it. */
+  private List<Integer> possibleLeaders(MetadataImage image) {
+    return candidates(image).stream()
+        .filter(broker -> broker.isEligible() && image.mayLead(broker.id(), topic))
+        .map(RegisteredBroker::id)
+        .toList();
   }
 
   /**

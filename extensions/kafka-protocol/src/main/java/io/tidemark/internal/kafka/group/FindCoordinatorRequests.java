@@ -103,6 +103,10 @@ public final class FindCoordinatorRequests {
           "this client is not authorized to " + permission);
     }
     MetadataImage image = broker.image();
+    if (image.lacksServices()) {
+      return errorResult(
+          Errors.INVALID_REQUEST, "no node with storage has the dependency tidemark-services");
+    }
     TopicImage topic = image.topicsByName().get(internalTopic);
     if (topic == null) {
       // Describing an internal topic creates it; the client tries again.

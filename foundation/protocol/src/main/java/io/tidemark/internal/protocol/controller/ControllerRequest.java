@@ -1,5 +1,7 @@
 package io.tidemark.internal.protocol.controller;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -125,6 +127,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param version the broker's release, which forms its {@link BuildVersion} together with {@code
    *     minLevel} and {@code maxLevel}
    * @param restore the node's {@code tidemark.restore} settings, which only a new cluster uses
+   * @param withoutServices whether the process lacks the module {@code tidemark-services}
    */
   record RegisterBroker(
       int brokerId,
@@ -144,7 +147,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       @OptionalField String version,
       @OptionalField int minLevel,
       @OptionalField int maxLevel,
-      RestoreOrder restore)
+      RestoreOrder restore,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) boolean withoutServices)
       implements ControllerRequest {
 
     public BuildVersion buildVersion() {
@@ -173,7 +177,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           version,
           minLevel,
           maxLevel,
-          restore);
+          restore,
+          withoutServices);
     }
 
     @Override

@@ -1,5 +1,9 @@
 package io.tidemark.internal.protocol.metadata;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
+import io.tidemark.internal.protocol.codec.OptionalField;
+
 /**
  * What the controller remembers about a node in order to place replicas and quorum voters, such as
  * whether the node is being drained (emptied before its removal) or its disk is full. Unlike a
@@ -10,11 +14,20 @@ package io.tidemark.internal.protocol.metadata;
  * @param takesVoteOf the ID of the voter that this node is to replace in the quorum. It is the
  *     node's own ID if the node is to become a voter without replacing another node, for example
  *     after it has lost its storage directory. It is {@link #NOBODY} if no such change is planned
+ * @param withoutServices whether the node's latest process lacks the module {@code
+ *     tidemark-services}, so that it must not lead a partition of an internal topic
  */
-public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vote vote) {
+public record NodeState(
+    Mode mode,
+    boolean lost,
+    Disk disk,
+    int takesVoteOf,
+    Vote vote,
+    @OptionalField @JsonInclude(Include.NON_DEFAULT) boolean withoutServices) {
   public static final int NOBODY = -1;
   public static final NodeState ACTIVE =
-      new NodeState(Mode.ACTIVE, false, Disk.FREE, NOBODY, Vote.USUAL);
+      new NodeState(
+          Mode.ACTIVE, false, Disk.FREE, NOBODY, Vote.USUAL, /* withoutServices= */ false);
 
   /**
    * Whether the node may be given replicas and a place as a voter, which only an active node may
@@ -72,23 +85,27 @@ public record NodeState(Mode mode, boolean lost, Disk disk, int takesVoteOf, Vot
   }
 
   public NodeState with(Mode other) {
-    return new NodeState(other, lost, disk, takesVoteOf, vote);
+    return new NodeState(other, lost, disk, takesVoteOf, vote, withoutServices);
   }
 
   public NodeState with(Disk other) {
-    return new NodeState(mode, lost, other, takesVoteOf, vote);
+    return new NodeState(mode, lost, other, takesVoteOf, vote, withoutServices);
   }
 
   public NodeState with(Vote other) {
-    return new NodeState(mode, lost, disk, takesVoteOf, other);
+    return new NodeState(mode, lost, disk, takesVoteOf, other, withoutServices);
   }
 
   public NodeState withLost(boolean isLost) {
-    return new NodeState(mode, isLost, disk, takesVoteOf, vote);
+    return new NodeState(mode, isLost, disk, takesVoteOf, vote, withoutServices);
+  }
+
+  public NodeState withServices(boolean hasServices) {
+    return new NodeState(mode, lost, disk, takesVoteOf, vote, !hasServices);
   }
 
   /** Returns a copy in which this node is to replace the given voter in the controller quorum. */
   public NodeState replacingVoter(int voterId) {
-    return new NodeState(mode, lost, disk, voterId, vote);
+    return new NodeState(mode, lost, disk, voterId, vote, withoutServices);
   }
 }

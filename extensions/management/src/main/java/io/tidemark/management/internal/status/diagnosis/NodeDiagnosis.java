@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status.diagnosis;
 
+import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -49,7 +50,23 @@ final class NodeDiagnosis {
     } else if (!view.mayStop(broker.id())) {
       diagnosis.explainMissingReport();
     }
+    diagnosis.checkServices();
     return diagnosis.problems;
+  }
+
+  /** Reports a node that stores partitions of internal topics, but lacks the code to lead them. */
+  private void checkServices() {
+    MetadataImage image = view.image();
+    List<PartitionId> followed =
+        image.partitionsOn(id).stream()
+            .filter(partition -> !image.mayLead(id, image.topicNameOf(partition)))
+            .toList();
+    if (!followed.isEmpty()) {
+      problems.add(
+          Kind.SERVICES_MISSING.of(
+              "Node %s lacks the services, so it can neither lead nor compact %s.",
+              id, QuantityFormatter.partitions(followed.size(), image.nameOf(followed.get(0)))));
+    }
   }
 
   /** Reports why the node has sent no report: it is down, unreachable or still starting. */

@@ -69,6 +69,9 @@ public record Problem(
     DISK_FULL(
         Severity.CRITICAL,
         "Delete records, or enlarge the disk. The node then continues by itself."),
+    SERVICES_MISSING(
+        Severity.WARNING,
+        "Add the dependency tidemark-services to its application. During a deployment that adds it, wait."),
     NODE_DOWN(
         Severity.WARNING,
         "Start the node again. If it is gone for good, drain it, or wait: other nodes replace it after tidemark.healing.replace-down-node-after."),

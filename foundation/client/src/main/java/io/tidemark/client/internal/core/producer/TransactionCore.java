@@ -147,6 +147,19 @@ public final class TransactionCore {
     return handleTimePassed(now);
   }
 
+  /** Fails the pending request, because no node can run the coordinator that it needs. */
+  public List<TransactionEffect> handleMissingCoordinators(
+      ErrorCode error, String reason, long now) {
+    if (!requests.isEmpty()) {
+      // Count the lookup as an attempt, so that a commit that was sent before is reported as
+      // unknown.
+      attempts++;
+      retryState.complete(now);
+      handleError(error, reason, now);
+    }
+    return handleTimePassed(now);
+  }
+
   /**
    * Handles a coordinator's response, and continues with the next request after a success.
    * Responses to superseded requests are ignored.
