@@ -19,6 +19,7 @@ import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -167,8 +168,8 @@ class NodesWithoutServicesTest {
       switch (random.nextInt(6)) {
         case 0 -> cluster.reportCrash(node);
         case 1 -> cluster.requestShutdown(node);
-        case 2 -> cluster.catchUp();
-        case 3 -> cluster.tick();
+        case 2 -> joinIsrs(node);
+        case 3 -> cluster.run(SECOND / 2, unfencedNodes());
         default -> {
           cluster.reportCrash(node);
           start(node, random.nextBoolean());
@@ -179,6 +180,7 @@ class NodesWithoutServicesTest {
           .noneMatch(it -> cluster.image.nodes().stateOf(it.leader()).withoutServices());
     }
     IntStream.rangeClosed(1, 5).forEach(node -> redeploy(node, /* hasServices= */ true));
+    cluster.run(SECOND, unfencedNodes());
 
     assertThat(groupPartitions())
         .as("seed %s", seed)
@@ -225,11 +227,26 @@ class NodesWithoutServicesTest {
     cluster.catchUp();
   }
 
+  private int[] unfencedNodes() {
+    return IntStream.rangeClosed(1, nodeCount)
+        .filter(node -> !cluster.image.requireBroker(node).fenced())
+        .toArray();
+  }
+
+  /** Lets each leader propose the node for its ISR, which the controller may reject. */
+  private void joinIsrs(int node) {
+    for (PartitionId partition : cluster.image.partitionsOn(node)) {
+      List<Integer> isr = cluster.state(partition).isr();
+      cluster.proposeIsr(partition, Stream.concat(isr.stream(), Stream.of(node)).toList());
+    }
+  }
+
   /** Lets the controller plan and finish its reassignments. */
   private void settle() {
     for (int round = 0; round < 20; round++) {
       cluster.catchUp();
       cluster.now += HealingSettings.DEFAULT.rebalanceDelay().toNanos();
+      IntStream.rangeClosed(1, nodeCount).forEach(cluster::heartbeat);
       cluster.heal();
     }
   }
