@@ -16,7 +16,6 @@ class ModuleDependenciesTest {
           "foundation",
           "persistence",
           "replication-actors",
-          "services",
           "cluster-config",
           "extensions",
           "distribution",
@@ -40,7 +39,7 @@ class ModuleDependenciesTest {
   void test_scoped_dependencies_are_ignored_when_reading_a_pom() {
     assertThat(mainDependenciesOf(ProjectTree.module("cluster-config")))
         .extracting(Module::name)
-        .containsExactlyInAnyOrder("services", "client");
+        .containsExactlyInAnyOrder("replication-actors", "client");
   }
 
   @Test

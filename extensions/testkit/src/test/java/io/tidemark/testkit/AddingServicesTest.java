@@ -10,17 +10,20 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.client.TransactionResult;
 import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.cluster.internal.node.NodeReadiness;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machine.MachineRef;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -65,8 +68,7 @@ class AddingServicesTest {
     tidemark.kill(1);
     assertThat(count(2)).isEqualTo(2);
     assertThat(await(tidemark.client().admin().listGroups())).containsKey("billing");
-    tidemark.restart(1);
-    tidemark.awaitReady(1);
+    restartAndCatchUp(1);
     assertThat(writeTransaction("refused")).asString().contains("node 3", "tidemark-services");
 
     deploy(3, /* hasServices= */ true);
@@ -90,8 +92,17 @@ class AddingServicesTest {
     } else {
       nodesWithServices.remove(id);
     }
+    restartAndCatchUp(id);
+  }
+
+  /** Waits for the condition of {@code /ready}, as a rolling deployment does. */
+  private void restartAndCatchUp(int id) {
     tidemark.restart(id);
     tidemark.awaitReady(id);
+    NodeReadiness readiness = Node.of(tidemark.node(id)).readiness();
+    Awaitility.await()
+        .atMost(Duration.ofMinutes(1))
+        .untilAsserted(() -> assertThat(readiness.reasonNotReady()).isEmpty());
   }
 
   private long count(int node) {

@@ -58,15 +58,23 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
 
   /**
    * Returns the winner of a clean election among the replicas that may lead, or empty if there is
-   * none. A further log on a follower-only replica is given up only if two other complete logs show
-   * that its extra records were never committed.
+   * none. If a follower-only replica has the best log, a replica with the same records wins
+   * instead. Otherwise, that log is given up only if two other complete logs show that its extra
+   * records were never committed.
    */
   Optional<ReplicaLogEnd> furthestComplete(IntPredicate mayLead) {
+    Optional<ReplicaLogEnd> best = furthestComplete();
+    if (best.isEmpty() || mayLead.test(best.get().brokerId())) {
+      return best;
+    }
     LogComparison leaders =
         new LogComparison(state, logs.stream().filter(it -> mayLead.test(it.brokerId())).toList());
-    return furthestComplete()
-        .filter(winner -> mayLead.test(winner.brokerId()))
-        .or(() -> leaders.hasTwoCompleteLogs() ? leaders.furthestComplete() : Optional.empty());
+    if (leaders.hasTwoCompleteLogs()) {
+      return leaders.furthestComplete();
+    }
+    return leaders.logs().stream()
+        .filter(log -> BY_EPOCH_AND_OFFSET.compare(log, best.get()) == 0)
+        .findFirst();
   }
 
   private boolean isComplete(ReplicaLogEnd log) {

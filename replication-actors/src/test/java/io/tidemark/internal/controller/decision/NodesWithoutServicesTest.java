@@ -129,6 +129,25 @@ class NodesWithoutServicesTest {
   }
 
   @Test
+  void a_returning_node_outside_the_isr_leads_only_if_it_has_the_records_of_a_complete_replica() {
+    startNodes(3, /* withServices= */ Set.of(1, 2));
+    createGroupsTopic();
+    cluster.reportCrash(2);
+    cluster.reportCrash(1);
+
+    reportLogEnds(10, 9, 10);
+    start(2, /* hasServices= */ true);
+    cluster.run(15 * SECOND, 2, 3);
+    assertThat(groupPartitions()).allMatch(it -> it.leader() == NO_LEADER);
+
+    cluster.reportCrash(2);
+    reportLogEnds(10, 10, 10);
+    start(2, /* hasServices= */ true);
+    cluster.run(15 * SECOND, 2, 3);
+    assertThat(groupPartitions()).allMatch(it -> it.leader() == 2 && !it.recovering());
+  }
+
+  @Test
   void an_operator_cannot_assign_an_internal_partition_only_to_nodes_without_the_services() {
     startNodes(4, /* withServices= */ Set.of(4));
     createGroupsTopic();

@@ -1,9 +1,9 @@
 package io.tidemark.cluster.internal.hosting;
 
-import io.tidemark.internal.stream.StateCheckpoint;
-import io.tidemark.internal.stream.CheckpointWriter;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidemark.internal.stream.CheckpointWriter;
+import io.tidemark.internal.stream.StateCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.io.IOException;
 import java.nio.file.Files;
