@@ -28,7 +28,7 @@
   <dependencies>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-cluster-config</artifactId>
+      <artifactId>tidemark-services</artifactId>
     </dependency>
     <!-- The three nodes that the run and the test show it on. -->
     <dependency>
