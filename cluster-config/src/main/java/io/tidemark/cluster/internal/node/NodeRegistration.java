@@ -1,0 +1,54 @@
+package io.tidemark.cluster.internal.node;
+
+import io.tidemark.cluster.internal.NodeContext;
+import io.tidemark.cluster.internal.NodeServices;
+import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.version.BuildVersion;
+import java.util.List;
+
+/**
+ * Builds the request with which a starting node tells the controller how to reach it, what it can
+ * do, and what its disk may have lost since the last run.
+ */
+final class NodeRegistration {
+  private NodeRegistration() {}
+
+  /**
+   * Returns the registration of this process.
+   *
+   * @param livenessPort the port on which other nodes watch whether this process has exited
+   * @param lostReplicas the partitions whose local logs are missing or incomplete
+   */
+  static RegisterBroker of(
+      NodeContext node,
+      NodeServices services,
+      ClientPorts clientPorts,
+      int livenessPort,
+      List<PartitionId> lostReplicas) {
+    TidemarkSettings settings = node.settings();
+    LocalStorage storage = node.storage();
+    return new RegisterBroker(
+        settings.brokerId(),
+        node.incarnation(),
+        storage.directory().directoryId(),
+        storage.directory().identity().clusterId().orElse(null),
+        node.address(),
+        livenessPort,
+        settings.rack(),
+        settings.maxMessageBytes(),
+        storage.replicasAreComplete(),
+        lostReplicas,
+        clientPorts.kafkaAddress(),
+        clientPorts.nativePortNumber(),
+        !settings.hasStorage(),
+        /* metadataOffset= */ 0,
+        BuildVersion.CURRENT.version(),
+        BuildVersion.CURRENT.minLevel(),
+        BuildVersion.CURRENT.maxLevel(),
+        settings.restore(),
+        !services.servesInternalTopics());
+  }
+}
