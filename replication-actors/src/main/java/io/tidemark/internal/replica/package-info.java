@@ -9,6 +9,7 @@
  * <p>Fetching, truncation and the high watermark are in {@code replication}, because the controller
  * quorum uses them too. This package and its subpackages add what only partitions need: produce
  * requests, in-sync replicas, transactions and retention in {@code replica.leader}, and log
- * compaction in {@code replica.compaction}. Start with {@code ReplicaCore}.
+ * compaction in {@code replica.compaction}. {@code ReplicaMaintenance} coordinates compaction with
+ * the uploads for backups. Start with {@code ReplicaCore}.
  */
 package io.tidemark.internal.replica;

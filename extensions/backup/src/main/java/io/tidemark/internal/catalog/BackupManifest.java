@@ -13,7 +13,6 @@ import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -43,7 +42,6 @@ public record BackupManifest(
   private static final byte VERSION = 4;
   private static final int HEADER_BYTES = 1 + 4 * Long.BYTES + 2 * Integer.BYTES;
   private static final int PARTITION_BYTES = 6 * Long.BYTES + 2 * Integer.BYTES;
-  private static final int EPOCH_BYTES = Integer.BYTES + Long.BYTES;
 
   /**
    * The offsets of one partition that belong to the backup.
@@ -111,20 +109,6 @@ public record BackupManifest(
         .toList();
   }
 
-  public static ByteBuffer encodeEpochs(LeaderEpochs epochs) {
-    ByteBuffer out = ByteBuffer.allocate(EPOCH_BYTES * epochs.entries().size());
-    epochs.entries().forEach(it -> out.putInt(it.epoch()).putLong(it.startOffset()));
-    return out.flip();
-  }
-
-  public static LeaderEpochs decodeEpochs(ByteBuffer bytes) {
-    List<LeaderEpochs.Entry> entries = new ArrayList<>();
-    for (ByteBuffer in = bytes.duplicate(); in.hasRemaining(); ) {
-      entries.add(new LeaderEpochs.Entry(in.getInt(), in.getLong()));
-    }
-    return LeaderEpochs.of(entries);
-  }
-
   /**
    * Serializes the manifest as a checksum of the remaining bytes, the format version, and the
    * fields.
@@ -133,14 +117,16 @@ public record BackupManifest(
     ByteBuffer snapshot = MetadataSnapshotCodec.encode(metadata);
     int bytes = Integer.BYTES + HEADER_BYTES + snapshot.remaining();
     for (PartitionRange partitionRange : partitions.values()) {
-      bytes += PARTITION_BYTES + EPOCH_BYTES * partitionRange.range().epochs().entries().size();
+      bytes +=
+          PARTITION_BYTES
+              + LeaderEpochs.ENTRY_BYTES * partitionRange.range().epochs().entries().size();
     }
     ByteBuffer out = ByteBuffer.allocate(bytes).putInt(0).put(VERSION);
     putUuid(out, backup.clusterId()).putLong(backup.id()).putLong(backup.timeMs());
     out.putInt(snapshot.remaining()).put(snapshot).putInt(partitions.size());
     partitions.forEach(
         (id, partitionRange) -> {
-          ByteBuffer epochs = encodeEpochs(partitionRange.range().epochs());
+          ByteBuffer epochs = partitionRange.range().epochs().encode();
           putUuid(out, id.topicId()).putInt(id.partition()).putLong(older.getOrDefault(id, -1L));
           out.putLong(partitionRange.range().startOffset())
               .putLong(partitionRange.stable())
@@ -193,7 +179,8 @@ public record BackupManifest(
         throw new IllegalArgumentException("%s has the offsets %s to %s".formatted(id, start, end));
       }
       partitions.put(
-          id, new PartitionRange(new LogRange(start, end, decodeEpochs(readBytes(in))), stable));
+          id,
+          new PartitionRange(new LogRange(start, end, LeaderEpochs.decode(readBytes(in))), stable));
     }
     return new BackupManifest(backup, metadata, partitions, older);
   }

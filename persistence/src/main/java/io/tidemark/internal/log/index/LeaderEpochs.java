@@ -1,6 +1,7 @@
 package io.tidemark.internal.log.index;
 
 import io.tidemark.internal.record.encoding.BinarySearch;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -25,6 +26,9 @@ public final class LeaderEpochs {
     }
   }
 
+  /** The size of one entry in the result of {@link #encode}. */
+  public static final int ENTRY_BYTES = Integer.BYTES + Long.BYTES;
+
   public static final LeaderEpochs EMPTY = new LeaderEpochs(List.of());
 
   private final List<Entry> entries;
@@ -48,6 +52,25 @@ public final class LeaderEpochs {
       }
     }
     return new LeaderEpochs(List.copyOf(entries));
+  }
+
+  /** Reads the result of {@link #encode}, and leaves the buffer's position unchanged. */
+  public static LeaderEpochs decode(ByteBuffer bytes) {
+    List<Entry> entries = new ArrayList<>();
+    for (ByteBuffer in = bytes.duplicate(); in.hasRemaining(); ) {
+      entries.add(new Entry(in.getInt(), in.getLong()));
+    }
+    return of(entries);
+  }
+
+  /**
+   * Serializes each entry as its epoch and its start offset, oldest epoch first. A leader reports
+   * its epochs for a backup in this format, and the backup's manifest stores them in it.
+   */
+  public ByteBuffer encode() {
+    ByteBuffer out = ByteBuffer.allocate(ENTRY_BYTES * entries.size());
+    entries.forEach(entry -> out.putInt(entry.epoch()).putLong(entry.startOffset()));
+    return out.flip();
   }
 
   public List<Entry> entries() {

@@ -8,7 +8,7 @@
  * SlowFollowerDetector} and {@code IdleFollowerNotifier} keep followers from delaying commits, and
  * {@code LeadershipCheck} keeps a deposed leader from serving stale offsets.
  *
- * <p>{@code LogStartOffsetTracker} applies retention, while {@code UploadScheduler} and {@code
- * HighWatermarkPause} do the leader's part in backups.
+ * <p>{@code LogStartOffsetTracker} applies retention, and {@code LeaderBackups} does the leader's
+ * part in backups.
  */
 package io.tidemark.internal.replica.leader;

@@ -9,6 +9,7 @@ import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds.RequestFactory;
 import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.recovery.BackupChanges;
+import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
@@ -277,7 +278,7 @@ final class ManifestCaptureAttempt {
           new LogRange(
               offsets.startOffset(),
               offsets.highWatermark(),
-              BackupManifest.decodeEpochs(offsets.epochs()));
+              LeaderEpochs.decode(offsets.epochs()));
       ranges.put(
           partitions.get(i), new BackupManifest.PartitionRange(range, offsets.stableOffset()));
     }
