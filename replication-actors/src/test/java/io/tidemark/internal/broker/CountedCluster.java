@@ -292,7 +292,10 @@ final class CountedCluster {
     Replica(Node node, PartitionId partition) {
       this.node = node;
       this.partition = partition;
-      this.core = new ReplicaCore(node.id, partition, ReplicaSettings.DEFAULT, node.throttle);
+      var resources =
+          new ReplicaCore.NodeResources(
+              node.throttle, () -> ReplicaInput.DiskSpace.UNLIMITED, /* uploadsFactory= */ null);
+      this.core = new ReplicaCore(node.id, partition, ReplicaSettings.DEFAULT, resources);
       LogState log = node.logs.computeIfAbsent(partition, it -> LogState.EMPTY);
       node.useDisk(
           () -> {

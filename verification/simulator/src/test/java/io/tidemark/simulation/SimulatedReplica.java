@@ -4,6 +4,7 @@ import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDED_RECORDS;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.backup.upload.RunArchiveTask;
 import io.tidemark.internal.catalog.BackupLogReader;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -82,14 +83,9 @@ public final class SimulatedReplica {
     this.fetches = new SimulatedDiskReads(node, () -> !stopped);
     this.lookups = new SimulatedDiskReads(node, () -> !stopped);
     this.archive = new SimulatedArchiver(this);
-    this.core =
-        new ReplicaCore(
-            node.id,
-            partition,
-            sim.topology.replication(),
-            broker.throttle(),
-            sim.archive.settings());
-    core.setDiskSpaceSource(() -> node.space);
+    var resources =
+        new ReplicaCore.NodeResources(broker.throttle(), () -> node.space, sim.archive.uploads());
+    this.core = new ReplicaCore(node.id, partition, sim.topology.replication(), resources);
     this.timer = new CoreTimer(node, partition, () -> handle(new ReplicaInput.TimePassed()));
   }
 
@@ -130,13 +126,11 @@ public final class SimulatedReplica {
           new BackupLogReader(
               sim.backups.catalogs(/* faulty= */ true), read.restoreToOpen(), partition);
     }
-    ReplicaInput.BackupRead result = ReplicaInput.BackupRead.of(read, restored);
+    ReplicaInput.BackupRead result = restored.execute(read);
     if (result.lost()) {
       throw new InvariantViolation(
           ARCHIVE_KEEPS_NEEDED_RECORDS,
           "%s cannot restore %s: %s".formatted(node, log, result.failure()));
-    } else if (result.event() instanceof LogEvent.RemotePartInstalled) {
-      sim.coverage.count("restored-from-trailer");
     } else if (read.log().isPartiallyCopied()) {
       sim.coverage.count("restored-from-base");
     }
@@ -222,14 +216,10 @@ public final class SimulatedReplica {
       persist(persist.event());
     } else if (effect instanceof ReplicaEffect.Send send) {
       sendRequest(send);
-    } else if (effect instanceof ReplicaEffect.RunArchiveTask use) {
+    } else if (effect instanceof RunArchiveTask use) {
       archive.run(use.task());
     } else if (effect instanceof ReplicaEffect.ReadBackup read) {
       readBackup(read);
-    } else if (effect instanceof ReplicaEffect.ReadTrailer read) {
-      archive.run(read);
-    } else if (effect instanceof ReplicaEffect.ReadAndRespond read && read.isRemote()) {
-      respond(read.token(), archive.read(read));
     } else if (effect instanceof ReplicaEffect.ReadAndRespond read) {
       // After the faults all reads succeed: the other checks must not wait for a record that is
       // lost.
@@ -264,9 +254,7 @@ public final class SimulatedReplica {
       respondFromDisk(
           DiskRead.of(find),
           find.token(),
-          find.log().hasRemotePart()
-              ? archive.find(find, findByTimestamp(find))
-              : findByTimestamp(find),
+          findByTimestamp(find),
           ListOffsetsResponse.failed(
               ErrorCode.OFFSET_NOT_AVAILABLE, find.notFound().currentLeader()));
     } else if (effect instanceof ReplicaEffect.ReadStreamAndRespond walk) {

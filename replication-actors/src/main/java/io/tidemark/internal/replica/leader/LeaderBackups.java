@@ -171,11 +171,12 @@ public final class LeaderBackups {
 
   /** Returns how far the log has been uploaded, and why uploads fail, if they do. */
   private UploadProgress uploadProgress() {
+    long logStart = writer.log().startOffset();
     if (uploads == null) {
       String failure = "broker %s has no store; set tidemark.backup.url on all nodes";
-      return new UploadProgress(0, failure.formatted(leader.self()));
+      return new UploadProgress(logStart, 0, failure.formatted(leader.self()));
     }
     return new UploadProgress(
-        uploads.archivedOffset(), Objects.requireNonNullElse(uploads.failure(), ""));
+        logStart, uploads.archivedOffset(), Objects.requireNonNullElse(uploads.failure(), ""));
   }
 }

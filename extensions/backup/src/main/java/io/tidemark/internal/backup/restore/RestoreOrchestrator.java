@@ -7,10 +7,10 @@ import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupResponses;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
+import io.tidemark.internal.backup.decision.BackupChanges;
 import io.tidemark.internal.backup.ownership.ClusterLineage;
 import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.controller.decision.MetadataDecision;
-import io.tidemark.internal.controller.recovery.BackupChanges;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.BackupTask;
@@ -311,8 +311,7 @@ public final class RestoreOrchestrator {
     long wallClockMs = port.wallClockMs();
     port.offload(
         catalogs -> {
-          SelectedBackup selected =
-              SelectedBackup.select(request.task(), ownClusterId, settings.enabled(), catalogs);
+          SelectedBackup selected = SelectedBackup.select(request.task(), ownClusterId, catalogs);
           if (!selected.restore().coversWholeCluster()) {
             return new RestorePlan(selected, RestoreOrigin.NONE);
           }
