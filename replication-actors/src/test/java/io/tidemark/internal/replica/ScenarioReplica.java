@@ -54,8 +54,8 @@ public final class ScenarioReplica {
   }
 
   public void newCore(PartitionId partition, ReplicaSettings settings) {
-    core = new ReplicaCore(id, partition, settings, throttle, uploads);
-    core.setDiskSpaceSource(() -> diskSpace);
+    var resources = new ReplicaCore.NodeResources(throttle, () -> diskSpace, uploads);
+    core = new ReplicaCore(id, partition, settings, resources);
     up = true;
     runningCompaction = null;
   }

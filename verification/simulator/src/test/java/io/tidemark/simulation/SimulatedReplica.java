@@ -83,14 +83,9 @@ public final class SimulatedReplica {
     this.fetches = new SimulatedDiskReads(node, () -> !stopped);
     this.lookups = new SimulatedDiskReads(node, () -> !stopped);
     this.archive = new SimulatedArchiver(this);
-    this.core =
-        new ReplicaCore(
-            node.id,
-            partition,
-            sim.topology.replication(),
-            broker.throttle(),
-            sim.archive.uploads());
-    core.setDiskSpaceSource(() -> node.space);
+    var resources =
+        new ReplicaCore.NodeResources(broker.throttle(), () -> node.space, sim.archive.uploads());
+    this.core = new ReplicaCore(node.id, partition, sim.topology.replication(), resources);
     this.timer = new CoreTimer(node, partition, () -> handle(new ReplicaInput.TimePassed()));
   }
 

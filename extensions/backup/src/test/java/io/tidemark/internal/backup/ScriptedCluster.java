@@ -8,7 +8,6 @@ import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.catalog.BackupCatalog;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
-import io.tidemark.internal.catalog.BackupManifest;
 import io.tidemark.internal.catalog.FencedObjectStore;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.MetadataDecision;
@@ -199,8 +198,7 @@ public final class ScriptedCluster extends StubBackupPort {
     } else if (request instanceof PauseCommits pause) {
       longestPauseMs.merge(broker, pause.maxPauseMs(), Math::max);
     }
-    return new LogOffsets(
-        0, end, end, end, true, BackupManifest.encodeEpochs(LeaderEpochs.EMPTY.assign(0, 0)));
+    return new LogOffsets(0, end, end, end, true, LeaderEpochs.EMPTY.assign(0, 0).encode());
   }
 
   @Override
