@@ -21,12 +21,6 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-benchmarks</artifactId>
-      <exclusions>
-        <exclusion>
-          <groupId>org.openjdk.jmh</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
   </dependencies>
 </project>

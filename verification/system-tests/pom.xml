@@ -51,12 +51,6 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-benchmarks</artifactId>
       <scope>test</scope>
-      <exclusions>
-        <exclusion>
-          <groupId>org.openjdk.jmh</groupId>
-          <artifactId>*</artifactId>
-        </exclusion>
-      </exclusions>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
