@@ -3,15 +3,12 @@ package io.tidemark.bench;
 import io.tidemark.bench.budget.BudgetCommand;
 import io.tidemark.bench.limits.LimitsCommand;
 import io.tidemark.bench.machines.MachinesBenchCommand;
-import io.tidemark.bench.machines.TransfersCommand;
-import io.tidemark.bench.overload.BusyClusterCommand;
 import io.tidemark.bench.overload.OverloadCommand;
 import io.tidemark.bench.recovery.CatchUpCommand;
 import io.tidemark.bench.recovery.EntityFailoverCommand;
 import io.tidemark.bench.recovery.FailoverCommand;
 import io.tidemark.bench.topics.BackupBenchCommand;
 import io.tidemark.bench.topics.CompactionCommand;
-import io.tidemark.bench.topics.EndToEndLatencyCommand;
 import io.tidemark.bench.topics.FeatureCostCommand;
 import io.tidemark.bench.topics.IdleClusterCommand;
 import io.tidemark.bench.topics.LatencyCommand;
@@ -46,12 +43,10 @@ import picocli.CommandLine.Command;
     subcommands = {
       ThroughputCommand.class,
       LatencyCommand.class,
-      EndToEndLatencyCommand.class,
       ReadBacklogCommand.class,
       TransactionsCommand.class,
       FailoverCommand.class,
       MachinesBenchCommand.class,
-      TransfersCommand.class,
       OverloadCommand.class,
       LimitsCommand.class,
       EntityFailoverCommand.class,
@@ -61,7 +56,6 @@ import picocli.CommandLine.Command;
       FeatureCostCommand.class,
       IdleClusterCommand.class,
       RemotingCommand.class,
-      BusyClusterCommand.class,
       BudgetCommand.class,
       PartitionScaleCommand.class
     })

@@ -6,7 +6,6 @@ import io.tidemark.bench.harness.AckRecorder;
 import io.tidemark.bench.harness.BenchCluster;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RunResults;
-import io.tidemark.bench.machines.TransfersCommand;
 import io.tidemark.bench.machines.WalletTransferLoad;
 import io.tidemark.bench.machines.WalletsExtension;
 import io.tidemark.client.PartitionReader;
@@ -41,7 +40,13 @@ final class ManyMessagesScenario implements LargeStateScenario {
   @Override
   public void fill() throws Exception {
     transfers =
-        TransfersCommand.startTransfers(bench, WalletTransferLoad.Mode.RATE, callers, tally);
+        new WalletTransferLoad(
+            bench.processes(),
+            WalletTransferLoad.Mode.RATE,
+            callers,
+            (caller, startedAt) -> tally.acknowledged(0, startedAt, System.nanoTime()),
+            tally::failed);
+    transfers.start();
     long early = heapAfter(messages / 10);
     transfers.start();
     long more = heapAfter(messages) - early;

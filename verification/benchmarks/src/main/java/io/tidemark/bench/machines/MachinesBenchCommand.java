@@ -249,7 +249,8 @@ public final class MachinesBenchCommand implements Callable<Integer> {
   }
 
   /** Kills a node, and waits until requests succeed again or one has failed. */
-  static void kill(BenchCluster bench, int node, AckRecorder calls, int inFlight) throws Exception {
+  private static void kill(BenchCluster bench, int node, AckRecorder calls, int inFlight)
+      throws Exception {
     bench.nodes().kill(node);
     long killedAt = calls.acknowledged();
     // Requests to a partition without a leader soon occupy all in-flight slots, so this many
@@ -259,7 +260,7 @@ public final class MachinesBenchCommand implements Callable<Integer> {
     } while (calls.acknowledged() - killedAt < 4L * inFlight && calls.failed() == 0);
   }
 
-  static void restart(BenchCluster bench, int node, List<String> topics) throws Exception {
+  private static void restart(BenchCluster bench, int node, List<String> topics) throws Exception {
     bench.nodes().start(node);
     for (String each : topics) {
       bench.processes().awaitInSync("replicas in sync", each);
@@ -268,7 +269,8 @@ public final class MachinesBenchCommand implements Callable<Integer> {
   }
 
   /** The node leads again only when it has loaded its machines. */
-  static void awaitPreferredLeaders(BenchCluster bench, List<String> topics) throws Exception {
+  private static void awaitPreferredLeaders(BenchCluster bench, List<String> topics)
+      throws Exception {
     for (String topic : topics) {
       bench
           .processes()

@@ -32,9 +32,7 @@ public final class WalletTransferLoad {
   public enum Mode {
     /** A caller awaits only each 32nd arrival, so that its queries cost little. */
     RATE(32),
-    /** A caller awaits each arrival. */
-    LATENCY(1),
-    /** A caller also awaits the message's result, and that of a call. */
+    /** A caller awaits each arrival, the message's result, and that of an external call. */
     RECEIPTS(1);
 
     private final int series;
@@ -53,7 +51,7 @@ public final class WalletTransferLoad {
   }
 
   public record Faults(long lost, long duplicates) {
-    public Faults plus(Faults other) {
+    Faults plus(Faults other) {
       return new Faults(lost + other.lost, duplicates + other.duplicates);
     }
   }

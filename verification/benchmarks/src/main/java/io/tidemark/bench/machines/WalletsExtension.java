@@ -56,7 +56,6 @@ public final class WalletsExtension extends AbstractExtensionId<Extension>
 
   static final MachineType<Event, Wallet> TYPE =
       MachineType.<Event, Wallet>of("wallet", new Wallet(0, 0, 0, 0))
-          // As many as the counters have, with which "bench transfers" compares the wallets.
           .withPartitions(3)
           .onCommand(Pay.class, WalletsExtension::pay)
           .onCommand(Credit.class, (wallet, it, effect) -> credit(it.coin(), effect))

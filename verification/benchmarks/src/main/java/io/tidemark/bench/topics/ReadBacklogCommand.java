@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
 
 /**
  * Implements {@code bench read}, which fills a topic and measures how fast one consumer reads it,
- * with or without committing offsets.
+ * with or without committing offsets. The comparison with Kafka runs this command for the figures
+ * of Tidemark.
  */
 @Command(
     name = "read",

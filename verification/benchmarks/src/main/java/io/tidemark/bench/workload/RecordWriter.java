@@ -24,20 +24,17 @@ public final class RecordWriter {
 
   /** What the key of each record is. */
   public interface Key {
-    Key NONE = (number, since) -> null;
-    Key NUMBER = (number, since) -> of(number);
+    Key NONE = number -> null;
+    Key NUMBER = number -> bytesOf(number);
 
-    /** The nano time from which its latency counts. */
-    Key TIME = (number, since) -> of(since);
-
-    ByteBuffer of(long number, long since);
+    ByteBuffer of(long number);
 
     /** Goes through this many keys again and again. */
     static Key among(int keys) {
-      return (number, since) -> of(number % keys);
+      return number -> bytesOf(number % keys);
     }
 
-    private static ByteBuffer of(long value) {
+    private static ByteBuffer bytesOf(long value) {
       return ByteBuffer.allocate(Long.BYTES).putLong(0, value);
     }
   }
@@ -127,7 +124,7 @@ public final class RecordWriter {
         new ProducerRecord<>(
             target.topic(),
             (int) (number % tally.partitions()),
-            key.of(number, since),
+            key.of(number),
             ByteBuffer.wrap(random, at, target.size()));
     if (target.commitNanos() == 0) {
       target.producer().send(record, new AckCallback(number, since));

@@ -61,18 +61,6 @@ class BenchTest {
 
   @Test
   @Tag("share-demo-and-benchmarks")
-  void the_transfers_benchmark_applies_each_transfer_once_although_a_node_is_killed()
-      throws Exception {
-    CommandLineProcess bench = start("transfers --kills 1 --in-flight 8 --seconds 1 --warmup 0");
-
-    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
-    assertTrue(bench.json().has("transfersPerSecond"), bench::output);
-    assertThat(bench.json().get("longestStallMs").intValue()).as(bench::output).isGreaterThan(0);
-    bench.assertNothingLeft();
-  }
-
-  @Test
-  @Tag("share-demo-and-benchmarks")
   void the_read_benchmark_reads_the_whole_backlog_from_restarted_nodes() throws Exception {
     CommandLineProcess bench =
         start("read --restart --backlog 4 --partitions 3 --seconds 1 --warmup 0");
@@ -84,19 +72,6 @@ class BenchTest {
     assertThat(bench.childrenSeen())
         .as("children seen: " + bench.childrenSeen())
         .isGreaterThanOrEqualTo(6);
-    bench.assertNothingLeft();
-  }
-
-  @Test
-  @Tag("share-demo-and-benchmarks")
-  void the_end_to_end_benchmark_misses_no_record_when_its_client_connects_as_a_node()
-      throws Exception {
-    CommandLineProcess bench =
-        start("endtoend --as-node --rate 100 --partitions 2 --seconds 2 --warmup 1");
-
-    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
-    assertEquals(0, bench.json().get("missed").intValue());
-    assertEquals(0, bench.json().get("lost").intValue());
     bench.assertNothingLeft();
   }
 

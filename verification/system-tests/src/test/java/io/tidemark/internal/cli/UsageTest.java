@@ -48,8 +48,6 @@ class UsageTest {
         "bench machines --calls all | --calls all; allowed: commands, queries, puts, gets",
         "bench entities --fault fire | --fault fire; allowed: kill, cut, suspend",
         "bench catchup --gib 0 | --gib 0.0; allowed: 0.01 to 1000",
-        "bench endtoend --as-node --security tls | --as-node needs --security none",
-        "bench endtoend --rate -1 | --rate -1; allowed: 0 to 10000000",
         "bench read --source all | --source all; allowed: plain, committable",
         "bench read --backlog 0 | --backlog 0; allowed: 1 to 100000",
         "bench backup --backups 0 | --backups 0; allowed: 1 to 1000",
