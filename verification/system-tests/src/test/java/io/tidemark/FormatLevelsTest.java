@@ -58,7 +58,7 @@ class FormatLevelsTest {
         %s
       What to do (docs/internals/changing-formats.md):
       - For a new part, add level %s to FeatureLevel (ALL and MAX) unless it is there. Put @SinceFeatureLevel(%2$s) on the record, field or constant.
-        Use the part only when image.versions().allows(%2$s).
+        Use the part only when image.features().allows(%2$s).
       - Put back a part that is gone or changed, and add a new one beside it. If only its name in Java has changed, edit its line in verification/system-tests/%s.
       - Only if no release has level %s yet, you may instead write that file again:
         mvn test -pl verification/system-tests -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest=FormatLevelsTest -Dtidemark.formats=write

@@ -25,7 +25,7 @@ import io.tidemark.internal.replica.model.PartitionView;
 import io.tidemark.internal.replica.model.ReplicaNotice;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.retry.RetryState;
-import io.tidemark.internal.version.RequiredFeatureLevel;
+import io.tidemark.internal.version.FeatureLevelTable;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.BrokerMessage.TopicsListed;
 import java.util.ArrayList;
@@ -86,6 +86,7 @@ public final class BrokerCore {
       long flushTimeMaxMs,
       Supplier<UUID> uuids) {}
 
+  private final FeatureLevelTable levelTable;
   private final int voterCount;
   private final Supplier<UUID> uuids;
   private final BrokerLifecycle lifecycle;
@@ -120,6 +121,12 @@ public final class BrokerCore {
   private @Nullable ControllerResponse lastLoggedRejection;
 
   public BrokerCore(Setup setup) {
+    this(setup, FeatureLevelTable.CURRENT);
+  }
+
+  /** Creates a broker that knows the given feature levels, to simulate a rolling upgrade. */
+  public BrokerCore(Setup setup, FeatureLevelTable levelTable) {
+    this.levelTable = levelTable;
     int self = setup.registration().brokerId();
     this.voterCount = setup.voterCount();
     this.uuids = setup.uuids();
@@ -443,7 +450,7 @@ public final class BrokerCore {
    */
   private void forwardToController(
       long token, ControllerRequest request, long nowNanos, List<BrokerEffect> effects) {
-    int requiredLevel = RequiredFeatureLevel.of(request);
+    int requiredLevel = levelTable.requiredLevelOf(request);
     FeaturesImage features = image.features();
     boolean isTooNew =
         metadataCache.isCurrent()

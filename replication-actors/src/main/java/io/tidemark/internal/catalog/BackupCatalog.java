@@ -5,7 +5,9 @@ import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStore;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.archive.store.StoreLimits;
+import io.tidemark.internal.metadata.MetadataBatchCodec;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.version.UnsupportedFeatureLevelException;
 import java.nio.ByteBuffer;
@@ -13,6 +15,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -26,8 +29,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: a manifest is written only when all of its records are in the store, so each object
  * {@code <cluster id>/cuts/<id>-<time>} is a complete backup. Manifests in {@code partial/} omit
  * topics that could not be backed up, and can only be used to restore individual topics.
+ *
+ * @param decoder decodes the metadata records in manifests; only the simulator replaces it
  */
-public record BackupCatalog(ObjectStore store) {
+public record BackupCatalog(ObjectStore store, Function<byte[], MetadataRecord> decoder) {
 
   private static final String COMPLETE = "/cuts/";
   private static final String PARTIAL = "/partial/";
@@ -46,6 +51,10 @@ public record BackupCatalog(ObjectStore store) {
   private static final String TOO_LARGE =
       "it exceeds the %s bytes that this node's heap allows for a backup manifest"
           .formatted(StoreLimits.MAX_METADATA_BYTES);
+
+  public BackupCatalog(ObjectStore store) {
+    this(store, MetadataBatchCodec::decodeIfSupported);
+  }
 
   /**
    * Lists the complete backups of all clusters in the store, from the oldest timestamp to the
@@ -139,7 +148,7 @@ public record BackupCatalog(ObjectStore store) {
       bytes = store.get(name, 0, StoreLimits.MAX_METADATA_BYTES);
     }
     try {
-      return BackupManifest.decode(bytes);
+      return BackupManifest.decode(bytes, decoder);
     } catch (NewerFormatException
         | OlderBackupFormatException
         | UnsupportedFeatureLevelException e) {

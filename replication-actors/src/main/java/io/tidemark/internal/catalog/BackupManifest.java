@@ -8,6 +8,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.NewerFormatException;
@@ -20,6 +21,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -40,7 +42,7 @@ public record BackupManifest(
     Map<PartitionId, PartitionRange> partitions,
     Map<PartitionId, Long> older) {
 
-  private static final byte VERSION = 4;
+  private static final byte VERSION = 5;
   private static final int HEADER_BYTES = 1 + 4 * Long.BYTES + 2 * Integer.BYTES;
   private static final int PARTITION_BYTES = 6 * Long.BYTES + 2 * Integer.BYTES;
   private static final int EPOCH_BYTES = Integer.BYTES + Long.BYTES;
@@ -151,7 +153,8 @@ public record BackupManifest(
   }
 
   /** Deserializes a manifest, or returns null if it is too short or its checksum is wrong. */
-  static @Nullable BackupManifest decode(ByteBuffer object) {
+  static @Nullable BackupManifest decode(
+      ByteBuffer object, Function<byte[], MetadataRecord> decoder) {
     ByteBuffer in = object.slice();
     if (in.remaining() < Integer.BYTES + HEADER_BYTES) {
       return null;
@@ -177,7 +180,7 @@ public record BackupManifest(
         .anyMatch(it -> it.compression() != Compression.NONE)) {
       throw new IllegalArgumentException("its metadata is compressed");
     }
-    MetadataImage metadata = MetadataSnapshotCodec.load(snapshot, backup.id());
+    MetadataImage metadata = MetadataSnapshotCodec.load(snapshot, backup.id(), decoder);
     Map<PartitionId, PartitionRange> partitions = new LinkedHashMap<>();
     Map<PartitionId, Long> older = new LinkedHashMap<>();
     for (int remaining = in.getInt(); remaining > 0; remaining--) {

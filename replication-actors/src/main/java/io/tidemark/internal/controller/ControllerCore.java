@@ -20,6 +20,7 @@ import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.FeatureLevelTable;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
@@ -53,6 +54,7 @@ import org.jspecify.annotations.Nullable;
 public final class ControllerCore {
   private final ControllerSettings settings;
   private final BuildVersion build;
+  private final FeatureLevelTable levelTable;
 
   /** Plans the partition reassignments that repair and balance the cluster. */
   private final Function<MetadataImage, ReassignmentPlan> reassignmentPlanner;
@@ -62,7 +64,7 @@ public final class ControllerCore {
 
   /** Creates a controller that stays inactive until it receives {@link Activated}. */
   public ControllerCore(ControllerSettings settings) {
-    this(settings, BuildVersion.CURRENT);
+    this(settings, BuildVersion.CURRENT, FeatureLevelTable.CURRENT);
   }
 
   /**
@@ -71,17 +73,20 @@ public final class ControllerCore {
    *
    * @param build this node's release and the feature levels that it supports
    */
-  public ControllerCore(ControllerSettings settings, BuildVersion build) {
-    this(settings, build, ReassignmentPlanner::plan);
+  public ControllerCore(
+      ControllerSettings settings, BuildVersion build, FeatureLevelTable levelTable) {
+    this(settings, build, levelTable, ReassignmentPlanner::plan);
   }
 
   /** Lets tests observe when the reassignment planner runs, or make it throw. */
   ControllerCore(
       ControllerSettings settings,
       BuildVersion build,
+      FeatureLevelTable levelTable,
       Function<MetadataImage, ReassignmentPlan> reassignmentPlanner) {
     this.settings = settings;
     this.build = build;
+    this.levelTable = levelTable;
     this.reassignmentPlanner = reassignmentPlanner;
   }
 
@@ -119,7 +124,8 @@ public final class ControllerCore {
   private void activate(Activated activated, long nowNanos, List<ControllerEffect> effects) {
     // Requests that are still waiting from an earlier epoch would otherwise never get a response.
     deactivate(effects);
-    active = new ActiveController(activated, settings, reassignmentPlanner, build, nowNanos);
+    active =
+        new ActiveController(activated, settings, reassignmentPlanner, build, levelTable, nowNanos);
   }
 
   /**

@@ -2,7 +2,7 @@ package io.tidemark.internal.metadata;
 
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.FeatureLevel;
-import io.tidemark.internal.version.RequiredFeatureLevel;
+import io.tidemark.internal.version.FeatureLevelTable;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
@@ -29,10 +29,10 @@ public record FeaturesImage(FeatureLevel level, PMap<Integer, BuildVersion> buil
   /**
    * Returns whether the cluster's feature level permits everything in the given records or message.
    */
-  public boolean allowsAllOf(Object value) {
+  public boolean allowsAllOf(Object value, FeatureLevelTable levels) {
     // At this release's highest level everything is allowed, which saves inspecting the many
     // records of a large failover.
-    return allows(BuildVersion.CURRENT.maxLevel()) || allows(RequiredFeatureLevel.of(value));
+    return allows(levels.highestLevel()) || allows(levels.requiredLevelOf(value));
   }
 
   /**

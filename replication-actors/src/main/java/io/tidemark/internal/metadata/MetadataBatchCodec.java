@@ -37,9 +37,12 @@ public final class MetadataBatchCodec {
    */
   public static MetadataChange applyBatches(
       MetadataImage image, ByteBuffer batches, long highWatermark) {
-    return applyBatches(image, batches, highWatermark, MetadataRecordCodec::decode);
+    return applyBatches(image, batches, highWatermark, MetadataBatchCodec::decodeIfSupported);
   }
 
+  /**
+   * Applies batches with another decoder than {@link #decodeIfSupported}, as the simulator does.
+   */
   public static MetadataChange applyBatches(
       MetadataImage image,
       ByteBuffer batches,
@@ -56,7 +59,6 @@ public final class MetadataBatchCodec {
         Record record = records.record();
         if (record.offset() >= next.nextOffset()) {
           MetadataRecord decoded = decodeRecord(batch, record, decoder);
-          checkFeatureLevel(decoded);
           partitions.addAll(partitionsChangedBy(decoded, next));
           next = next.apply(record.offset(), decoded);
         }
@@ -67,16 +69,20 @@ public final class MetadataBatchCodec {
   }
 
   /**
-   * Throws if the record sets a feature level that is too new for this release, which could misread
-   * the following records. A level that is too old is accepted here, because a later record may
-   * raise it.
+   * Decodes a record, unless it sets a feature level that is too new for this release, which could
+   * misread the following records. A level that is too old is accepted here, because a later record
+   * may raise it.
+   *
+   * @throws UnsupportedFeatureLevelException if the level is too new
    */
-  private static void checkFeatureLevel(MetadataRecord record) {
+  public static MetadataRecord decodeIfSupported(byte[] bytes) {
+    MetadataRecord record = MetadataRecordCodec.decode(bytes);
     if (record instanceof MetadataRecord.FeatureLevelSet set
         && set.level().number() > BuildVersion.CURRENT.maxLevel()) {
       throw new UnsupportedFeatureLevelException(
           BuildVersion.CURRENT.describeIncompatibility("the cluster", set.level()).orElseThrow());
     }
+    return record;
   }
 
   private static List<PartitionId> partitionsChangedBy(

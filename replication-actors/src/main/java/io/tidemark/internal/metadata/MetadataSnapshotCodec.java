@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Function;
 
 /**
  * Serializes a whole {@link MetadataImage}, for snapshots of the metadata log (KIP-630) and for
@@ -86,23 +87,29 @@ public final class MetadataSnapshotCodec {
    *     cover
    */
   public static MetadataImage load(ByteBuffer content, long endOffset) {
+    return load(content, endOffset, MetadataBatchCodec::decodeIfSupported);
+  }
+
+  /** Rebuilds the metadata with another decoder of its records, as the simulator does. */
+  public static MetadataImage load(
+      ByteBuffer content, long endOffset, Function<byte[], MetadataRecord> decoder) {
     Map<UUID, Integer> partitionCounts = new HashMap<>();
     return MetadataBatchCodec.applyBatches(
             MetadataImage.EMPTY,
             content,
             Long.MAX_VALUE,
-            bytes -> decodeRecord(bytes, partitionCounts))
+            bytes -> checkPartitionNumber(decoder.apply(bytes), partitionCounts))
         .after()
         .withNextOffset(endOffset);
   }
 
   /**
-   * Decodes a record, and rejects gaps in a topic's partition numbers. The highest number
+   * Returns the record, but rejects gaps in a topic's partition numbers. The highest number
    * determines the partition count, so one record in a forged backup could otherwise create a topic
    * with two billion partitions.
    */
-  private static MetadataRecord decodeRecord(byte[] bytes, Map<UUID, Integer> partitionCounts) {
-    MetadataRecord record = MetadataRecordCodec.decode(bytes);
+  private static MetadataRecord checkPartitionNumber(
+      MetadataRecord record, Map<UUID, Integer> partitionCounts) {
     if (record instanceof PartitionChanged changed) {
       int expected = partitionCounts.merge(changed.partition().topicId(), 1, Integer::sum) - 1;
       if (changed.partition().partition() != expected) {

@@ -12,6 +12,7 @@ import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TwoFeatureLevels;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
@@ -42,7 +43,8 @@ class BrokerCoreTest {
       BrokerFixtures.registration(SELF, new UUID(1, 1), new UUID(2, 2), "host:1");
   private final BrokerCore core =
       new BrokerCore(
-          new BrokerCore.Setup(registration, List.of(), List.of(), 1, 5_000, () -> new UUID(5, 5)));
+          new BrokerCore.Setup(registration, List.of(), List.of(), 1, 5_000, () -> new UUID(5, 5)),
+          TwoFeatureLevels.TABLE);
   private final List<BrokerEffect> effects = new ArrayList<>();
   private MetadataImage image = MetadataImage.EMPTY;
   private long now;

@@ -30,7 +30,7 @@ class BackupManifestTest {
   private static final Backup BACKUP = new Backup(new UUID(1, 1), 1, 1);
 
   @ParameterizedTest
-  @CsvSource({"1, 0, format version 1", "4, 4, an older kind of checksum"})
+  @CsvSource({"4, 0, format version 4", "4, 4, an older kind of checksum"})
   void a_backup_from_an_older_build_is_rejected_but_not_reported_as_damaged(
       byte version, int uncheckedBytes, String difference) {
     MemoryStore store = new MemoryStore();

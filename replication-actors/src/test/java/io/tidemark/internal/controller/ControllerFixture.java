@@ -22,6 +22,7 @@ import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicConfig;
+import io.tidemark.internal.metadata.TwoFeatureLevels;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -44,7 +45,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.quorum.model.VoterChange;
 import io.tidemark.internal.version.BuildVersion;
-import io.tidemark.internal.version.FeatureLevel;
+import io.tidemark.internal.version.FeatureLevelTable;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -98,20 +99,28 @@ public final class ControllerFixture {
   }
 
   public ControllerFixture(ControllerSettings settings) {
-    this(settings, BuildVersion.CURRENT, BuildVersion.CURRENT.maxLevel());
+    this(
+        settings, BuildVersion.CURRENT, FeatureLevelTable.CURRENT, BuildVersion.CURRENT.maxLevel());
   }
 
   /**
+   * Creates a controller that knows {@link TwoFeatureLevels}.
+   *
    * @param level of the cluster; 0 for a new one
    */
   public ControllerFixture(ControllerSettings settings, BuildVersion own, int level) {
+    this(settings, own, TwoFeatureLevels.TABLE, level);
+  }
+
+  private ControllerFixture(
+      ControllerSettings settings, BuildVersion own, FeatureLevelTable table, int level) {
     image =
         MetadataImage.EMPTY.apply(
             0,
             level == 0
                 ? new LeaderStarted(1, 1)
-                : new MetadataRecord.FeatureLevelSet(FeatureLevel.of(level)));
-    core = new ControllerCore(settings, own, it -> planner.apply(it));
+                : new MetadataRecord.FeatureLevelSet(table.levels().get(level)));
+    core = new ControllerCore(settings, own, table, it -> planner.apply(it));
     send(new Activated(1, image, image.nextOffset()));
   }
 

@@ -161,6 +161,7 @@ public final class RollingUpgrade {
    * the level while the nodes run different builds.
    */
   private void checkFeatureLevelIsEnforced() throws Exception {
+    // UpgradeTest assigns this request to the level that it adds to a copy of the sources.
     if (RequiredFeatureLevel.of(ControllerRequest.AlterSettings.pauseMoves(true)) > oldLevel) {
       requireUnsupportedVersion(admin().pauseMoves());
     }

@@ -140,7 +140,8 @@ public final class BackupChecker implements Workload {
                 sim.second.recordObjectChange(name);
                 super.delete(name);
               }
-            });
+            },
+        sim.metadata::decode);
   }
 
   BackupCatalogProvider catalogs(boolean faulty) {

@@ -299,7 +299,8 @@ public final class NodeLifecycleFaults implements Workload {
     log.completeWrite();
     log.flush();
     sim.invariants.handleForcedRecovery(
-        log, MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset()));
+        log,
+        MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset(), sim.metadata::decode));
     return true;
   }
 
@@ -308,7 +309,8 @@ public final class NodeLifecycleFaults implements Workload {
     MetadataImage image =
         snapshot.endOffset() == 0
             ? MetadataImage.EMPTY
-            : MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset());
+            : MetadataSnapshotCodec.load(
+                snapshot.content(), snapshot.endOffset(), sim.metadata::decode);
     for (SimulatedBatch batch : log.batches()) {
       image = batch.base() == image.nextOffset() ? sim.metadata.apply(image, batch.batch()) : image;
     }

@@ -7,6 +7,7 @@ import static io.tidemark.simulation.engine.ClusterInvariant.RECORDS_RESPECT_FEA
 
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TwoFeatureLevels;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.version.BuildVersion;
@@ -21,7 +22,8 @@ import java.util.Map;
 /**
  * Simulates an operator who upgrades nodes to a new Tidemark build, rolls them back, raises the
  * feature level and uses a new feature, in random order. The feature level is the cluster-wide
- * number that determines which formats nodes may write.
+ * number that determines which formats nodes may write. The levels are those of {@link
+ * TwoFeatureLevels}.
  *
  * <p>It checks that no record is committed before the level permits it, that every registered node
  * supports the level, and that no node is refused although it supports the level.

@@ -161,7 +161,8 @@ final class SimulatedBackupRunner implements BackupPort {
                     url ->
                         new BackupCatalog(
                             new SimulatedObjectStoreHost(node, image())
-                                .fence(sim.backups.catalog(/* faulty= */ true).store())));
+                                .fence(sim.backups.catalog(/* faulty= */ true).store()),
+                            sim.metadata::decode));
             runLater(sim.backups.storeDelay(), "the store has answered", () -> done.accept(result));
           } catch (ObjectStoreException e) {
             runLater(sim.backups.storeDelay(), e.getMessage(), () -> failed.accept(e));

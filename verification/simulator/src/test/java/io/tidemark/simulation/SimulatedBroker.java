@@ -10,6 +10,7 @@ import io.tidemark.internal.broker.BrokerInput;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TwoFeatureLevels;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -109,7 +110,8 @@ public final class SimulatedBroker {
                 node.quarantined(),
                 sim.topology.voters(),
                 sim.topology.replication().flushTimeMaxMs(),
-                sim.random::uuid));
+                sim.random::uuid),
+            TwoFeatureLevels.TABLE);
     this.standbySet = new StandbySet(node.id, core.incarnation());
     standbySet.hostTopic(MachineChecker.TOPIC);
     TransferChecker.TOPICS.forEach(standbySet::hostTopic);

@@ -16,6 +16,7 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TwoFeatureLevels;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
@@ -78,7 +79,8 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
     this.core = new QuorumCore(member, sim.topology.quorum());
     StaleDirectoryCheck check =
         new StaleDirectoryCheck(node.directory(), () -> node.generation, core::log, () -> image);
-    var controller = new ControllerCore(sim.topology.controller(), node.build);
+    var controller =
+        new ControllerCore(sim.topology.controller(), node.build, TwoFeatureLevels.TABLE);
     var network = new QuorumNetwork(this, node, sim);
     this.replica =
         new InstrumentedCore(

@@ -13,7 +13,7 @@ import java.util.Optional;
  * versions on a connection.
  */
 public record BuildVersion(String version, int minLevel, int maxLevel) {
-  /** Stands for the version of a node whose registration names no version. */
+  /** Stands for the version of a node that is not registered. */
   public static final BuildVersion UNKNOWN =
       new BuildVersion(/* version= */ "", /* minLevel= */ 0, /* maxLevel= */ 0);
 

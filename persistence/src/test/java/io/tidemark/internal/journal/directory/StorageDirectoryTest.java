@@ -225,21 +225,21 @@ class StorageDirectoryTest {
   void a_directory_with_an_older_format_version_is_rejected() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Files.writeString(
-        path().resolve("meta.properties"), "format.version=1\ndirectory.id=0-0-0-0-1");
+        path().resolve("meta.properties"), "format.version=6\ndirectory.id=0-0-0-0-1");
 
     String message = rejectionMessage(path(), NONE);
 
-    assertTrue(message.contains("format version 1, from a build before"), message);
+    assertTrue(message.contains("format version 6, from a build before"), message);
   }
 
   @Test
   void meta_properties_without_a_directory_id_is_rejected_and_left_unchanged() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Path meta = path().resolve("meta.properties");
-    Files.writeString(meta, "format.version=6\n");
+    Files.writeString(meta, "format.version=7\n");
 
     assertThat(rejectionMessage(path(), NONE)).contains("directory.id");
-    assertEquals("format.version=6\n", Files.readString(meta));
+    assertEquals("format.version=7\n", Files.readString(meta));
   }
 
   @Test
@@ -345,14 +345,14 @@ class StorageDirectoryTest {
   @Test
   void a_directory_keeps_its_highest_feature_level_through_other_changes() throws IOException {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
-      directory.recordFeatureLevel(FeatureLevel.of(2));
       directory.recordFeatureLevel(FeatureLevel.of(1));
+      directory.recordFeatureLevel(FeatureLevel.NONE);
       directory.recordCluster(UUID.randomUUID());
       directory.renewDirectoryId(7);
     }
     StorageDirectory.open(path(), OptionalInt.of(3)).close();
 
-    assertEquals(FeatureLevel.of(2), DirectoryIdentity.read(path()).level());
+    assertEquals(FeatureLevel.of(1), DirectoryIdentity.read(path()).level());
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.FeatureLevel;
+import io.tidemark.internal.version.FeatureLevelTable;
 import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
@@ -36,6 +37,7 @@ public final class FeatureLevelChanges {
   public static final long FIRST_REGISTRATIONS_TIMEOUT_NANOS = SECONDS.toNanos(10);
 
   private final BuildVersion localBuild;
+  private final FeatureLevelTable levelTable;
   private final long raiseAfterNanos;
   private final long activatedAtNanos;
 
@@ -44,8 +46,10 @@ public final class FeatureLevelChanges {
 
   private long commonSinceNanos;
 
-  public FeatureLevelChanges(BuildVersion localBuild, long raiseAfterNanos, long nowNanos) {
+  public FeatureLevelChanges(
+      BuildVersion localBuild, FeatureLevelTable levelTable, long raiseAfterNanos, long nowNanos) {
     this.localBuild = localBuild;
+    this.levelTable = levelTable;
     this.raiseAfterNanos = raiseAfterNanos;
     this.activatedAtNanos = nowNanos;
   }
@@ -199,9 +203,8 @@ public final class FeatureLevelChanges {
     return image.brokers().values().stream().filter(it -> !it.isEligible()).findFirst();
   }
 
-  private static void setLevel(
-      int level, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
-    FeatureLevel next = FeatureLevel.of(level);
+  private void setLevel(int level, MetadataBatchBuilder changes, List<ControllerEffect> effects) {
+    FeatureLevel next = levelTable.levels().get(level);
     changes.add(new MetadataRecord.FeatureLevelSet(next));
     effects.add(
         new ControllerEffect.Inform(

@@ -68,7 +68,7 @@ final class CommittedMetadataLoader {
     if (snapshot.endOffset() > image.nextOffset()) {
       apply(
           MetadataChange.fromEmpty(
-              MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset())),
+              MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset(), port::decode)),
           true);
     }
   }

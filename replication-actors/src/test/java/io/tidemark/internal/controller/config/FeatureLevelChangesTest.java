@@ -123,7 +123,7 @@ class FeatureLevelChangesTest {
     assertEquals(
         new ControllerResponse.Failed(
             ErrorCode.UNSUPPORTED_VERSION,
-            "Tidemark 1.0 supports only level 1, but the cluster is at feature level 2. Run Tidemark 0.1.0, or a later version that supports level 2"),
+            "Tidemark 1.0 supports only level 1, but the cluster is at feature level 2. Run Tidemark 2.0, or a later version that supports level 2"),
         register(2, OLD));
     assertEquals(NEW, controller.image.features().buildOf(2));
   }
@@ -221,5 +221,7 @@ class FeatureLevelChangesTest {
             UnsupportedFeatureLevelException.class,
             () -> MetadataBatchCodec.applyBatches(MetadataImage.EMPTY, batch, 1));
     assertTrue(rejection.getMessage().contains("Run Tidemark 99.0.0"), rejection::getMessage);
+    assertThrows(
+        UnsupportedFeatureLevelException.class, () -> MetadataSnapshotCodec.load(batch, 1));
   }
 }

@@ -16,6 +16,7 @@ import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.BackupsImage;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
@@ -45,14 +46,19 @@ class StartupRestoreChangesTest {
           MetadataImage.EMPTY.apply(0, new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1))),
           Map.of());
 
+  /** Supports a higher feature level than the backup has. */
+  private static final BuildVersion BUILD = new BuildVersion("2.0", 1, 2);
+
   private final ControllerFixture cluster =
-      new ControllerFixture(ControllerSettings.DEFAULT, BuildVersion.CURRENT, 0);
+      new ControllerFixture(ControllerSettings.DEFAULT, BUILD, 0);
   private int starts;
   private long token;
 
   private RegisterBroker node(int id, RestoreOrder order) {
     return BrokerFixtures.withRestoreOrder(
-        order, ControllerFixture.registration(id, ++starts, /* clean= */ true, id));
+        order,
+        BrokerFixtures.withBuild(
+            BUILD, ControllerFixture.registration(id, ++starts, /* clean= */ true, id)));
   }
 
   private void start(int id, RestoreOrder order) {
@@ -90,7 +96,9 @@ class StartupRestoreChangesTest {
   /** As a node with a snapshot sees it. */
   private BackupsImage backups() {
     return MetadataSnapshotCodec.load(
-            MetadataSnapshotCodec.encode(cluster.image), cluster.image.nextOffset())
+            MetadataSnapshotCodec.encode(cluster.image),
+            cluster.image.nextOffset(),
+            MetadataRecordCodec::decode)
         .backups();
   }
 

@@ -11,7 +11,8 @@ import java.util.Objects;
 /**
  * Decodes the records and snapshots of the cluster's metadata log for the simulator. Decoded
  * records are cached, because every simulated node reads the same log, and decoding it once per
- * node would dominate the running time.
+ * node would dominate the running time. Any feature level is accepted here, because {@code
+ * RollingUpgradeWorkload} stops the simulated nodes whose builds do not support it.
  */
 public final class SimMetadata {
   private final Map<ByteBuffer, MetadataRecord> decoded = new HashMap<>();
@@ -23,7 +24,8 @@ public final class SimMetadata {
 
   /** Returns whether the snapshot contains the same metadata as the image. */
   public boolean isSnapshotOf(MetadataImage image, QuorumLogSnapshot snapshot) {
-    MetadataImage loaded = MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset());
+    MetadataImage loaded =
+        MetadataSnapshotCodec.load(snapshot.content(), snapshot.endOffset(), this::decode);
     return loaded.nextOffset() == image.nextOffset()
         && Objects.equals(loaded.clusterId(), image.clusterId())
         && loaded.brokers().equals(image.brokers())

@@ -33,12 +33,19 @@ public final class CommandLineProcess {
    * @param dir for its output and its temporary files
    */
   CommandLineProcess(Path dir, List<String> arguments) throws IOException, InterruptedException {
+    this(dir, ForkedJava.production(), arguments);
+  }
+
+  /**
+   * @param java the command that starts the JVM, up to its main class
+   */
+  CommandLineProcess(Path dir, List<String> java, List<String> arguments) throws IOException {
     this.out = dir.resolve("out");
     this.err = dir.resolve("err");
     this.temporary = Files.createDirectories(dir.resolve("temporary"));
     // A shell that runs the tests in the background has SIGINT ignored, and so would we.
     List<String> command = new ArrayList<>(List.of("env", "--default-signal=INT"));
-    command.addAll(ForkedJava.production());
+    command.addAll(java);
     command.addAll(List.of("-Xmx512m", "-Djava.io.tmpdir=" + temporary, Main.class.getName()));
     command.addAll(arguments);
     this.process =

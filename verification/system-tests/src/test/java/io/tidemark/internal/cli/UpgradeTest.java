@@ -27,22 +27,28 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code .ci/upgrade} does the same from the last release. */
+/**
+ * Upgrades a cluster between the two {@link UpgradeBuilds}. {@code .ci/upgrade} does the same from
+ * the last release to the unchanged sources.
+ */
 @Tag("long")
 @Tag("share-upgrade")
 class UpgradeTest {
-  /** When you add a level, put one of its records here. */
+  /** A record that only the newer build knows. */
   private static final MetadataRecord OF_LATEST_LEVEL =
       new MetadataRecord.SettingsChanged(SettingsOwner.ALL_BROKERS, Map.of());
 
   private static final List<String> LOADS =
       List.of("native", "groups", "transactions", "machines", "entities");
   private static String older;
+  private static String newer;
 
   @BeforeAll
-  static void compileTheOlderBuild(@TempDir Path dir) throws IOException, InterruptedException {
+  static void compileBothBuilds(@TempDir Path dir) throws IOException, InterruptedException {
     List<String> java = ForkedJava.production();
-    older = OlderBuild.compile(dir, java.get(java.indexOf("-cp") + 1));
+    String classPath = java.get(java.indexOf("-cp") + 1);
+    older = UpgradeBuilds.compileOlder(dir.resolve("older"), classPath);
+    newer = UpgradeBuilds.compileNewer(dir.resolve("newer"), classPath);
   }
 
   @Test
@@ -70,9 +76,13 @@ class UpgradeTest {
   @Test
   void a_rolling_upgrade_and_rollback_under_load_fail_no_request_and_lose_no_write(
       @TempDir Path dir) throws Exception {
+    // Upgraded nodes get the class path of the chaos command.
+    List<String> java = ForkedJava.production();
+    java.set(java.indexOf("-cp") + 1, newer);
     CommandLineProcess chaos =
         new CommandLineProcess(
             dir,
+            java,
             List.of(
                 "chaos",
                 "--upgrade-from=" + older,
@@ -82,7 +92,7 @@ class UpgradeTest {
                 "--json",
                 "--node-option=-Xms64m",
                 "--node-option=-XX:+UseSerialGC",
-                // The older build has no class archive, and each node starts four times.
+                // Neither build can use the class archive, and each node starts four times.
                 "--node-option=-XX:+UnlockDiagnosticVMOptions",
                 "--node-option=-XX:-BytecodeVerificationRemote",
                 // A busy machine may stop a healthy node for seconds.
@@ -92,13 +102,14 @@ class UpgradeTest {
 
     List<String> steps =
         List.of(
-            "the older build runs at feature level " + OlderBuild.LEVEL,
+            "the older build runs at feature level " + UpgradeBuilds.OLDER_LEVEL,
             "the controller runs the older build",
-            "runs Tidemark " + OlderBuild.VERSION,
+            "runs Tidemark " + UpgradeBuilds.OLDER_VERSION,
             "changes to the older build",
+            "needs feature level " + UpgradeBuilds.NEWER_LEVEL,
             "nodes [] run the newer one",
-            "the feature level is " + (OlderBuild.LEVEL + 1),
-            "refused: tidemark node: Tidemark " + OlderBuild.VERSION);
+            "the feature level is " + UpgradeBuilds.NEWER_LEVEL,
+            "refused: tidemark node: Tidemark " + UpgradeBuilds.OLDER_VERSION);
 
     assertEquals(
         0,

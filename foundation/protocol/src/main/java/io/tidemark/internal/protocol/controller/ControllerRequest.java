@@ -12,14 +12,12 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.version.BuildVersion;
-import io.tidemark.internal.version.SinceFeatureLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -137,13 +135,13 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       int maxMessageBytes,
       boolean clean,
       List<PartitionId> lost,
-      @OptionalField String kafkaAddress,
-      @OptionalField int clientPort,
-      @OptionalField boolean withoutStorage,
+      String kafkaAddress,
+      int clientPort,
+      boolean withoutStorage,
       long metadataOffset,
-      @OptionalField String version,
-      @OptionalField int minLevel,
-      @OptionalField int maxLevel,
+      String version,
+      int minLevel,
+      int maxLevel,
       RestoreOrder restore)
       implements ControllerRequest {
 
@@ -196,9 +194,9 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       long brokerEpoch,
       long metadataOffset,
       boolean wantShutdown,
-      @OptionalField List<PartitionId> loaded,
+      List<PartitionId> loaded,
       ClockReading clock,
-      @OptionalField List<PartitionId> calling)
+      List<PartitionId> calling)
       implements ControllerRequest {
 
     /** Creates the heartbeat of a broker that runs no external calls. */
@@ -371,9 +369,9 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       int partitions,
       int replicationFactor,
       Map<String, String> configs,
-      @OptionalField List<List<Integer>> assignment,
-      @OptionalField boolean validateOnly,
-      @OptionalField int wantedReplicas)
+      List<List<Integer>> assignment,
+      boolean validateOnly,
+      int wantedReplicas)
       implements ControllerRequest {
     public CreateTopic {
       assignment = assignment.stream().map(List::copyOf).toList();
@@ -634,7 +632,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *
    * @param reset settings to remove, unless they are also in {@code set}
    */
-  @SinceFeatureLevel(2)
   record AlterSettings(
       SettingsOwner owner, Map<String, String> set, List<String> reset, boolean validateOnly)
       implements ControllerRequest {

@@ -1,7 +1,6 @@
 package io.tidemark.internal.protocol.group;
 
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.codec.OptionalField;
 
 /**
  * The committed position of a consumer group in a partition.
@@ -12,7 +11,7 @@ import io.tidemark.internal.protocol.codec.OptionalField;
  *     none
  */
 public record CommittedOffset(
-    PartitionId partition, long offset, int leaderEpoch, @OptionalField String metadata) {
+    PartitionId partition, long offset, int leaderEpoch, String metadata) {
 
   /** Creates an offset without metadata. */
   public CommittedOffset(PartitionId partition, long offset, int leaderEpoch) {

@@ -12,7 +12,6 @@ import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.TransactionalProducer;
-import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -114,8 +113,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       long sequence,
       List<CommittedOffset> offsets,
       Origin origin,
-      @OptionalField String instanceId,
-      @OptionalField boolean legacy)
+      String instanceId,
+      boolean legacy)
       implements GroupRequest {
 
     /** Where the offsets come from. */

@@ -1,13 +1,9 @@
 package io.tidemark.internal.protocol.metadata;
 
-import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.tidemark.common.Acl;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.FeatureLevel;
-import io.tidemark.internal.version.SinceFeatureLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -35,11 +31,11 @@ public sealed interface MetadataRecord {
       int livenessPort,
       String rack,
       int maxMessageBytes,
-      @OptionalField String kafkaAddress,
-      @OptionalField int clientPort,
-      @OptionalField @JsonInclude(Include.NON_DEFAULT) String version,
-      @OptionalField @JsonInclude(Include.NON_DEFAULT) int minLevel,
-      @OptionalField @JsonInclude(Include.NON_DEFAULT) int maxLevel)
+      String kafkaAddress,
+      int clientPort,
+      String version,
+      int minLevel,
+      int maxLevel)
       implements MetadataRecord {
 
     public BuildVersion buildVersion() {
@@ -53,8 +49,7 @@ public sealed interface MetadataRecord {
    * @param expired whether the broker's session timed out; otherwise its process was reported dead,
    *     or another process has taken its ID
    */
-  record BrokerFenced(int brokerId, long brokerEpoch, @OptionalField boolean expired)
-      implements MetadataRecord {}
+  record BrokerFenced(int brokerId, long brokerEpoch, boolean expired) implements MetadataRecord {}
 
   /**
    * The session of a broker that was already fenced on a report of its death has timed out. Unlike
@@ -85,14 +80,14 @@ public sealed interface MetadataRecord {
       int maxMessageBytes,
       boolean fenced,
       boolean shuttingDown,
-      @OptionalField boolean interrupted,
-      @OptionalField boolean expired,
-      @OptionalField String kafkaAddress,
-      @OptionalField int clientPort,
-      @OptionalField boolean revoked,
-      @OptionalField @JsonInclude(Include.NON_DEFAULT) String version,
-      @OptionalField @JsonInclude(Include.NON_DEFAULT) int minLevel,
-      @OptionalField @JsonInclude(Include.NON_DEFAULT) int maxLevel)
+      boolean interrupted,
+      boolean expired,
+      String kafkaAddress,
+      int clientPort,
+      boolean revoked,
+      String version,
+      int minLevel,
+      int maxLevel)
       implements MetadataRecord {
     public BuildVersion buildVersion() {
       return new BuildVersion(version, minLevel, maxLevel);
@@ -109,7 +104,7 @@ public sealed interface MetadataRecord {
       String name,
       UUID topicId,
       Map<String, String> configs,
-      @OptionalField Map<String, String> defaults,
+      Map<String, String> defaults,
       ReplicaCount replicas)
       implements MetadataRecord {
     public TopicCreated {
@@ -178,7 +173,6 @@ public sealed interface MetadataRecord {
   record DirectorySeen(UUID directoryId, long offset) {}
 
   /** Replaces all settings of one owner. */
-  @SinceFeatureLevel(2)
   record SettingsChanged(SettingsOwner owner, Map<String, String> values)
       implements MetadataRecord {
     public SettingsChanged {

@@ -1,7 +1,6 @@
 package io.tidemark.internal.protocol.metadata;
 
 import io.tidemark.common.PartitionDescription;
-import io.tidemark.internal.protocol.codec.OptionalField;
 import java.util.List;
 
 /**
@@ -50,8 +49,8 @@ public record PartitionState(
     List<Integer> offline,
     int uncleanEpoch,
     boolean pinned,
-    @OptionalField List<Integer> lastKnownElr,
-    @OptionalField boolean provisional)
+    List<Integer> lastKnownElr,
+    boolean provisional)
     implements PartitionDescription {
 
   /**

@@ -10,7 +10,6 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TransactionalProducer;
-import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.record.ProducerIds;
 import java.util.List;
 import java.util.UUID;
@@ -54,11 +53,7 @@ public sealed interface TransactionRequest extends Request<TransactionResponse> 
    * @param principal a hash of the client's principal, which the broker sets
    */
   record InitProducer(
-      TransactionalProducer producer,
-      int timeoutMs,
-      UUID instance,
-      String owner,
-      @OptionalField int principal)
+      TransactionalProducer producer, int timeoutMs, UUID instance, String owner, int principal)
       implements TransactionRequest {
     public static final int MAX_TIMEOUT_MS = (int) MINUTES.toMillis(15);
 

@@ -3,7 +3,6 @@ package io.tidemark.internal.coordinator.group.record;
 import io.tidemark.internal.coordinator.CoordinatorRecord;
 import io.tidemark.internal.protocol.EncodedStringSize;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.protocol.group.ClassicMembership;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.ConsumerMembership;
@@ -42,8 +41,8 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       String groupId,
       int generation,
       List<Member> members,
-      @OptionalField int memberEpoch,
-      @OptionalField List<ClassicState> classic)
+      int memberEpoch,
+      List<ClassicState> classic)
       implements GroupRecord {
 
     List<ClassicMembership.Assigned> classicMembers() {
@@ -87,7 +86,7 @@ public sealed interface GroupRecord extends CoordinatorRecord {
       List<String> topics,
       int sessionTimeoutMs,
       List<PartitionId> held,
-      @OptionalField List<ConsumerState> consumer) {
+      List<ConsumerState> consumer) {
     public static final int PARTITION_BYTES = 32;
 
     int estimatedBytes() {
