@@ -62,10 +62,11 @@ class GroupRecordCodecTest {
             "01bf646b696e646d67726f75702d6368616e6765646565706f6368076767726f757049646762"
                 + "696c6c696e676a67656e65726174696f6e04676d656d6265727381bf626964626d31666a6f69"
                 + "6e65640966746f7069637381666f72646572737073657373696f6e54696d656f75744d731927"
-                + "106468656c64819f500000000000000001000000000000000203ffffff",
+                + "106468656c64819f500000000000000001000000000000000203ff68636f6e73756d657280"
+                + "ff6b6d656d62657245706f63680067636c617373696380ff",
             "01bf646b696e64716f6666736574732d636f6d6d69747465646565706f6368076767726f7570"
                 + "49646762696c6c696e67676f666673657473819f9f5000000000000000010000000000000002"
-                + "03ff182a05ffff",
+                + "03ff182a0560ffff",
             "01bf646b696e646a67726f75702d69646c656565706f6368076767726f757049646762696c6c"
                 + "696e676773696e63654d731b0000018bcfe56800ff",
             "01bf646b696e646d67726f75702d657870697265646565706f6368076767726f757049646762"
@@ -94,7 +95,7 @@ class GroupRecordCodecTest {
             "{'kind': 'group-idle', 'epoch': 7, 'groupId': null, 'sinceMs': 1}",
             "{'kind': 'offsets-committed', 'epoch': 7, 'groupId': 'billing', 'offsets': null}",
             "{'kind': 'offsets-committed', 'epoch': 7, 'groupId': 'billing', 'offsets': [null]}",
-            "{'kind': 'offsets-committed', 'epoch': 7, 'groupId': 'b', 'offsets': [[null, 1, 1]]}")) {
+            "{'kind': 'offsets-committed', 'epoch': 7, 'groupId': 'b', 'offsets': [[null, 1, 1, '']]}")) {
       byte[] body = mapper.writeValueAsBytes(new ObjectMapper().readTree(json.replace('\'', '"')));
       byte[] bytes = ByteBuffer.allocate(1 + body.length).put((byte) 1).put(body).array();
 
