@@ -30,6 +30,34 @@
     </dependency>
   </dependencies>
 
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-surefire-plugin</artifactId>
+        <configuration>
+          <systemPropertyVariables>
+            <!-- The multi-node test kit was not published at the version of the other modules. -->
+            <akka.fail-mixed-versions>off</akka.fail-mixed-versions>
+          </systemPropertyVariables>
+        </configuration>
+      </plugin>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-jar-plugin</artifactId>
+        <executions>
+          <execution>
+            <!-- For the other multi-JVM tests, which are in system-tests. -->
+            <id>fixtures</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
+
   <profiles>
     <profile>
       <id>tests</id>
@@ -55,6 +83,17 @@
         <dependency>
           <groupId>com.typesafe.akka</groupId>
           <artifactId>akka-actor-testkit-typed_${scala.binary}</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>com.typesafe.akka</groupId>
+          <artifactId>akka-multi-node-testkit_${scala.binary}</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <!-- Each JVM of a multi-JVM test runs the spec with JUnit's launcher. -->
+        <dependency>
+          <groupId>org.junit.platform</groupId>
+          <artifactId>junit-platform-launcher</artifactId>
           <scope>test</scope>
         </dependency>
       </dependencies>

@@ -1,6 +1,8 @@
 package io.tidemark.jvm;
 
+import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
 
@@ -10,6 +12,29 @@ public final class JavaCommand {
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
   private JavaCommand() {}
+
+  /**
+   * Returns a command, up to its main class, that starts a JVM with this JVM's class path and with
+   * the options that the POM chooses for a quick start.
+   */
+  public static List<String> likeThisJvm() {
+    List<String> command = quickStart();
+    ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
+        .filter(option -> option.startsWith("-XX:"))
+        .forEach(command::add);
+    command.addAll(List.of("-cp", System.getProperty("java.class.path")));
+    return command;
+  }
+
+  /** Returns the beginning of a command for a JVM that starts quickly, without a class path. */
+  public static List<String> quickStart() {
+    return new ArrayList<>(
+        List.of(
+            JAVA,
+            "-XX:+UseSerialGC",
+            "-XX:TieredStopAtLevel=1",
+            "-Dsun.misc.unsafe.memory.access=allow"));
+  }
 
   /** A small JVM with this one's class path. Its errors are in its output. */
   public static ProcessBuilder of(List<String> options, Class<?> main, Object... arguments) {

@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Tag;
 
 @Tag("long")
 @Tag("share-multi-jvm")
-class ControllerExitTest extends MultiJvm {
+class ControllerExitTest extends MultiJvmWithClassArchive {
   ControllerExitTest() {
     super(ControllerExit.class, 1);
   }

@@ -3,7 +3,7 @@ package io.tidemark.multijvm;
 import org.junit.jupiter.api.Tag;
 
 @Tag("long")
-class CutOffLeaderTest extends MultiJvm {
+class CutOffLeaderTest extends MultiJvmWithClassArchive {
   CutOffLeaderTest() {
     super(CutOffLeader.class, 0);
   }

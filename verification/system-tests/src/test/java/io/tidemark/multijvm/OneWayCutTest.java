@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Tag;
 
 @Tag("long")
 @Tag("share-multi-jvm")
-class OneWayCutTest extends MultiJvm {
+class OneWayCutTest extends MultiJvmWithClassArchive {
   OneWayCutTest() {
     super(OneWayCut.class, 0);
   }

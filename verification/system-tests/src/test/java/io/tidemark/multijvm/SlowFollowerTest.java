@@ -4,7 +4,7 @@ import org.junit.jupiter.api.Tag;
 
 @Tag("long")
 @Tag("share-multi-jvm")
-class SlowFollowerTest extends MultiJvm {
+class SlowFollowerTest extends MultiJvmWithClassArchive {
   SlowFollowerTest() {
     super(SlowFollower.class, 0);
   }

@@ -6,11 +6,13 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicDescription;
+import io.tidemark.internal.cli.Main;
 import io.tidemark.internal.cli.local.TemporaryDirectories;
 import io.tidemark.internal.inspect.InspectedEntry;
 import io.tidemark.internal.inspect.StorageInspection;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.processes.ForkedJava;
 import io.tidemark.processes.Polling;
 import java.io.IOException;
 import java.util.List;
@@ -70,7 +72,7 @@ class WipedDisk {
           await(writer.write(300));
           String before = directoryIdOf(wiped);
           TemporaryDirectories.delete(ConductedCluster.directoryOf(wiped));
-          cluster.restart(wiped);
+          restart(wiped);
           cluster.awaitTopic(
               cluster.clientAt(others), TOPIC, it -> it.partitions().get(0).isr().size() == 3);
           await(writer.write(300));
@@ -108,7 +110,7 @@ class WipedDisk {
               cluster.clientAt(List.of(voter)),
               TOPIC,
               it -> it.controllerId() >= 0 && it.controllerId() != controller);
-          cluster.restart(controller);
+          restart(controller);
           cluster.awaitTopic(
               cluster.clientAt(List.of(voter)),
               TOPIC,
@@ -149,5 +151,24 @@ class WipedDisk {
             });
     votes.remove(-1);
     return votes;
+  }
+
+  /** Starts a node that has exited, as the command line does, with what is in its directory. */
+  private void restart(int node) throws IOException, InterruptedException {
+    String address = cluster.addresses().get(node - 1);
+    List<String> command = ForkedJava.production();
+    command.addAll(
+        List.of(
+            "-Xmx256m",
+            Main.class.getName(),
+            "node",
+            "--application-settings",
+            "--id=" + node,
+            "--dir=" + ConductedCluster.directoryOf(node),
+            "--port=" + address.substring(address.indexOf(':') + 1),
+            "--parent-pid=" + ProcessHandle.current().pid(),
+            "--seed"));
+    command.addAll(cluster.addresses());
+    cluster.restart(node, command);
   }
 }

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Tag;
 
 @Tag("long")
 @Tag("share-multi-jvm")
-class WipedDiskTest extends MultiJvm {
+class WipedDiskTest extends MultiJvmWithClassArchive {
   WipedDiskTest() {
     super(WipedDisk.class, 2);
   }

@@ -5,7 +5,6 @@ import io.tidemark.internal.cli.local.TemporaryDirectories;
 import io.tidemark.jvm.JavaCommand;
 import java.io.File;
 import java.io.IOException;
-import java.lang.management.ManagementFactory;
 import java.nio.channels.FileChannel;
 import java.nio.channels.FileLock;
 import java.nio.file.Files;
@@ -13,7 +12,6 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
-import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -38,7 +36,7 @@ public final class ForkedJava {
    */
   public static List<String> production() throws IOException, InterruptedException {
     makeOnce();
-    List<String> command = java();
+    List<String> command = JavaCommand.quickStart();
     command.addAll(
         List.of("-XX:SharedArchiveFile=" + ARCHIVE, "-Xlog:cds=off", "-cp", archivePath()));
     return command;
@@ -59,28 +57,13 @@ public final class ForkedJava {
    * test has made it, because making it takes longer than a single multi-JVM test saves.
    */
   public static List<String> tests() throws IOException, InterruptedException {
-    String all = System.getProperty("java.class.path");
     if (!isCurrent()) {
-      List<String> command = java();
-      // The options that the POM chooses for a quick start of this JVM.
-      ManagementFactory.getRuntimeMXBean().getInputArguments().stream()
-          .filter(option -> option.startsWith("-XX:"))
-          .forEach(command::add);
-      command.addAll(List.of("-cp", all));
-      return command;
+      return JavaCommand.likeThisJvm();
     }
+    String all = System.getProperty("java.class.path");
     List<String> command = production();
     command.add(command.remove(command.size() - 1) + File.pathSeparator + all);
     return command;
-  }
-
-  private static List<String> java() {
-    return new ArrayList<>(
-        List.of(
-            JavaCommand.JAVA,
-            "-XX:+UseSerialGC",
-            "-XX:TieredStopAtLevel=1",
-            "-Dsun.misc.unsafe.memory.access=allow"));
   }
 
   /** Several JVMs run tests: one makes the archive, and the others wait for it. */
@@ -143,7 +126,7 @@ public final class ForkedJava {
 
   private static void run(String... arguments) throws IOException, InterruptedException {
     Path log = DIR.resolve("java.log");
-    List<String> command = java();
+    List<String> command = JavaCommand.quickStart();
     command.addAll(List.of("-cp", archivePath()));
     command.addAll(List.of(arguments));
     Process process =

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.DynamicTest.dynamicTest;
 
 import io.tidemark.cluster.internal.FreePorts;
-import io.tidemark.processes.ForkedJava;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -28,14 +27,17 @@ final class ForkedJvms {
   private record Forked(String name, Process process, Path log) {}
 
   private final Class<?> spec;
+  private final List<String> java;
   private final Path dir;
   private final List<Forked> jvms = new ArrayList<>();
 
   /**
+   * @param java the command that starts a JVM, up to its main class
    * @param dir for the JVMs' output, and for what they write themselves
    */
-  ForkedJvms(Class<?> spec, Path dir) {
+  ForkedJvms(Class<?> spec, List<String> java, Path dir) {
     this.spec = spec;
+    this.java = java;
     this.dir = dir;
   }
 
@@ -66,15 +68,14 @@ final class ForkedJvms {
     return tests.stream();
   }
 
-  private Forked fork(int index, int count, List<Integer> ports)
-      throws IOException, InterruptedException {
+  private Forked fork(int index, int count, List<Integer> ports) throws IOException {
     String name = index == 0 ? "conductor" : "node " + index;
     Path log = dir.resolve(name.replace(' ', '-') + ".log");
     String brokers =
         ports.subList(1, count).stream()
             .map(port -> "127.0.0.1:" + port)
             .collect(Collectors.joining(","));
-    List<String> command = ForkedJava.tests();
+    List<String> command = new ArrayList<>(java);
     command.addAll(
         List.of(
             "-Xmx256m",

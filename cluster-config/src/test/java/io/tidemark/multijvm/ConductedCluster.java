@@ -1,7 +1,5 @@
 package io.tidemark.multijvm;
 
-import static io.tidemark.testkit.NumberedRecords.await;
-
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
@@ -13,8 +11,6 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.PartitionDescription;
-import io.tidemark.internal.cli.Main;
-import io.tidemark.processes.ForkedJava;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,6 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Callable;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import scala.concurrent.Await;
@@ -236,25 +233,21 @@ final class ConductedCluster implements AutoCloseable {
     confirm(jvm.testConductor().exit(role(node), ENDED_BY_CONDUCTOR));
   }
 
-  /** Starts a node that has ended, as the command line does, with what is in its directory. */
-  void restart(int node) throws IOException, InterruptedException {
-    String address = brokers.get(node - 1);
-    List<String> command = ForkedJava.production();
-    command.addAll(
-        List.of(
-            "-Xmx256m",
-            Main.class.getName(),
-            "node",
-            "--application-settings",
-            "--id=" + node,
-            "--dir=" + directoryOf(node),
-            "--port=" + address.substring(address.indexOf(':') + 1),
-            "--parent-pid=" + ProcessHandle.current().pid(),
-            "--seed"));
-    command.addAll(brokers);
+  /** Returns the nodes' remoting addresses, in the order of their IDs. */
+  List<String> addresses() {
+    return brokers;
+  }
+
+  /** Runs a command in place of a node that has exited, until this cluster is closed. */
+  void restart(int node, List<String> command) throws IOException {
     Path log = directoryOf(node).resolveSibling("node-" + node + "-again.log");
     startedAgain.add(
         new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(log.toFile()).start());
+  }
+
+  /** Returns the stage's result, or fails if the stage takes too long. */
+  static <T> T await(CompletionStage<T> stage) {
+    return stage.toCompletableFuture().orTimeout(TIMEOUT.toSeconds(), TimeUnit.SECONDS).join();
   }
 
   private static void confirm(Future<?> fault) throws Exception {

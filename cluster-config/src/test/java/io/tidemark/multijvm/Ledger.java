@@ -1,6 +1,6 @@
 package io.tidemark.multijvm;
 
-import static io.tidemark.testkit.NumberedRecords.await;
+import static io.tidemark.multijvm.ConductedCluster.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
