@@ -17,6 +17,6 @@
  * of records that commit atomically. <em>Parked work</em> is a timer, message or external call that
  * has failed and is kept for a retry. A method that needs data from the log usually starts the read
  * and returns null, and is called again later. References such as M14 and E1 name rules in
- * protocol.md and messages-and-calls.md in docs/internals.
+ * services.md and messages-and-calls.md in docs/internals.
  */
 package io.tidemark.machine.internal.core;
