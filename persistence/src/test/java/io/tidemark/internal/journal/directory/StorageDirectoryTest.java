@@ -350,14 +350,14 @@ class StorageDirectoryTest {
   @Test
   void a_directory_keeps_its_highest_feature_level_through_other_changes() throws IOException {
     try (StorageDirectory directory = StorageDirectory.open(path(), NONE)) {
-      directory.recordFeatureLevel(FeatureLevel.of(2));
       directory.recordFeatureLevel(FeatureLevel.of(1));
+      directory.recordFeatureLevel(FeatureLevel.NONE);
       directory.recordCluster(UUID.randomUUID());
       directory.renewDirectoryId(7);
     }
     StorageDirectory.open(path(), OptionalInt.of(3)).close();
 
-    assertEquals(FeatureLevel.of(2), DirectoryIdentity.read(path()).level());
+    assertEquals(FeatureLevel.of(1), DirectoryIdentity.read(path()).level());
   }
 
   @Test
