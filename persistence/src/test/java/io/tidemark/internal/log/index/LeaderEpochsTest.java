@@ -25,6 +25,12 @@ class LeaderEpochsTest {
           .assign(10, 17);
 
   @Test
+  void decoding_the_encoded_epochs_returns_the_same_epochs() {
+    assertEquals(SIX_EPOCHS, LeaderEpochs.decode(SIX_EPOCHS.encode()));
+    assertEquals(LeaderEpochs.EMPTY, LeaderEpochs.decode(LeaderEpochs.EMPTY.encode()));
+  }
+
+  @Test
   void s05_the_end_of_an_epoch_is_the_start_of_the_next() {
     assertEquals(new OffsetsForLeaderEpoch(0, 2), SIX_EPOCHS.endOffsetFor(2, 17));
     assertEquals(new OffsetsForLeaderEpoch(4, 13), SIX_EPOCHS.endOffsetFor(6, 17));

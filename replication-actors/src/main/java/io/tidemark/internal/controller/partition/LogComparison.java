@@ -5,6 +5,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -53,6 +54,27 @@ record LogComparison(PartitionState state, List<ReplicaLogEnd> logs) {
    */
   boolean hasTwoCompleteLogs() {
     return logs.stream().filter(this::isComplete).count() >= 2;
+  }
+
+  /**
+   * Returns the winner of a clean election among the replicas that may lead, or empty if there is
+   * none. If a follower-only replica has the best log, a replica with the same records wins
+   * instead. Otherwise, that log is given up only if two other complete logs show that its extra
+   * records were never committed.
+   */
+  Optional<ReplicaLogEnd> furthestComplete(IntPredicate mayLead) {
+    Optional<ReplicaLogEnd> best = furthestComplete();
+    if (best.isEmpty() || mayLead.test(best.get().brokerId())) {
+      return best;
+    }
+    LogComparison leaders =
+        new LogComparison(state, logs.stream().filter(it -> mayLead.test(it.brokerId())).toList());
+    if (leaders.hasTwoCompleteLogs()) {
+      return leaders.furthestComplete();
+    }
+    return leaders.logs().stream()
+        .filter(log -> BY_EPOCH_AND_OFFSET.compare(log, best.get()) == 0)
+        .findFirst();
   }
 
   private boolean isComplete(ReplicaLogEnd log) {

@@ -54,7 +54,10 @@ final class ReplayedReplica {
   private void start() {
     ReplicationThrottle unthrottled =
         ReplicationThrottle.create(/* bytesPerSecond= */ 0, /* processors= */ 2);
-    core = new ReplicaCore(id, ReplayedController.PARTITION, SETTINGS, unthrottled);
+    var resources =
+        new ReplicaCore.NodeResources(
+            unthrottled, () -> ReplicaInput.DiskSpace.UNLIMITED, /* uploadsFactory= */ null);
+    core = new ReplicaCore(id, ReplayedController.PARTITION, SETTINGS, resources);
     handle(new ReplicaInput.LogRecovered(disk.state()));
   }
 

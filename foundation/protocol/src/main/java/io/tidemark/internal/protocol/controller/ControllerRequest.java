@@ -1,5 +1,7 @@
 package io.tidemark.internal.protocol.controller;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -12,14 +14,12 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.version.BuildVersion;
-import io.tidemark.internal.version.SinceFeatureLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -125,6 +125,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param version the broker's release, which forms its {@link BuildVersion} together with {@code
    *     minLevel} and {@code maxLevel}
    * @param restore the node's {@code tidemark.restore} settings, which only a new cluster uses
+   * @param withoutServices whether the process lacks the module {@code tidemark-services}
    */
   record RegisterBroker(
       int brokerId,
@@ -137,14 +138,15 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       int maxMessageBytes,
       boolean clean,
       List<PartitionId> lost,
-      @OptionalField String kafkaAddress,
-      @OptionalField int clientPort,
-      @OptionalField boolean withoutStorage,
+      String kafkaAddress,
+      int clientPort,
+      boolean withoutStorage,
       long metadataOffset,
-      @OptionalField String version,
-      @OptionalField int minLevel,
-      @OptionalField int maxLevel,
-      RestoreOrder restore)
+      String version,
+      int minLevel,
+      int maxLevel,
+      RestoreOrder restore,
+      @OptionalField @JsonInclude(Include.NON_DEFAULT) boolean withoutServices)
       implements ControllerRequest {
 
     public BuildVersion buildVersion() {
@@ -173,7 +175,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           version,
           minLevel,
           maxLevel,
-          restore);
+          restore,
+          withoutServices);
     }
 
     @Override
@@ -196,9 +199,9 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       long brokerEpoch,
       long metadataOffset,
       boolean wantShutdown,
-      @OptionalField List<PartitionId> loaded,
+      List<PartitionId> loaded,
       ClockReading clock,
-      @OptionalField List<PartitionId> calling)
+      List<PartitionId> calling)
       implements ControllerRequest {
 
     /** Creates the heartbeat of a broker that runs no external calls. */
@@ -371,9 +374,9 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       int partitions,
       int replicationFactor,
       Map<String, String> configs,
-      @OptionalField List<List<Integer>> assignment,
-      @OptionalField boolean validateOnly,
-      @OptionalField int wantedReplicas)
+      List<List<Integer>> assignment,
+      boolean validateOnly,
+      int wantedReplicas)
       implements ControllerRequest {
     public CreateTopic {
       assignment = assignment.stream().map(List::copyOf).toList();
@@ -634,7 +637,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *
    * @param reset settings to remove, unless they are also in {@code set}
    */
-  @SinceFeatureLevel(2)
   record AlterSettings(
       SettingsOwner owner, Map<String, String> set, List<String> reset, boolean validateOnly)
       implements ControllerRequest {
