@@ -182,7 +182,7 @@ class SourcesTest {
             "internal.journal.StorageThreads",
             "internal.kafka.admin.LogDirRequests",
             "internal.replica.actor.BackgroundLogger",
-            "internal.replica.actor.NodeObjectStore",
+            "internal.backup.actor.NodeObjectStore",
             // It has a time limit.
             "cluster.internal.node.ControlledShutdown"),
         namesOf(

@@ -1,9 +1,6 @@
 package io.tidemark.cluster.internal;
 
-import akka.actor.DeadLetterSuppression;
-import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.ActorContext;
-import akka.actor.typed.javadsl.ReceiveBuilder;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.actor.ControllerBackups;
 import io.tidemark.internal.controller.decision.MetadataDecision;
@@ -24,7 +21,6 @@ import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -40,9 +36,6 @@ final class MissingBackups implements NodeBackups {
   private static final Logger LOG = EscapingLogger.of(MissingBackups.class);
   private static final String UPLOAD_TASK = "The backup";
   private static final String RESTORE_TASK = "The restore";
-
-  private record ReadFailed(ReplicaInput input)
-      implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   private final NodeContext node;
   private final BackgroundFailures failures;
@@ -88,22 +81,12 @@ final class MissingBackups implements NodeBackups {
       PartitionId partition,
       LogAccess log,
       Consumer<Throwable> failureListener) {
-    return new ReplicaBackups() {
-      @Override
-      public void execute(ReplicaEffect.Maintenance effect) {
-        // There are no uploads on this node, so the effect can only be a read.
-        long requestId = ((ReplicaEffect.ReadBackup) effect).requestId();
-        String reason = adviceFor("cannot read a backup");
-        var result = new ReplicaInput.BackupRead(requestId, null, reason, /* lost= */ false);
-        context.getSelf().tell(new ReadFailed(result));
-      }
-
-      @Override
-      public ReceiveBuilder<ReplicaMessage> addHandlers(
-          ReceiveBuilder<ReplicaMessage> handlers,
-          Function<ReplicaInput, Behavior<ReplicaMessage>> runCore) {
-        return handlers.onMessage(ReadFailed.class, read -> runCore.apply(read.input()));
-      }
+    return effect -> {
+      // There are no uploads on this node, so the effect can only be a read.
+      long requestId = ((ReplicaEffect.ReadBackup) effect).requestId();
+      String reason = adviceFor("cannot read a backup");
+      var result = new ReplicaInput.BackupRead(requestId, null, reason, /* lost= */ false);
+      context.getSelf().tell(new ReplicaBackups.Completed(() -> result));
     };
   }
 

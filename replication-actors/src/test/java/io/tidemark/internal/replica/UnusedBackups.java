@@ -1,17 +1,13 @@
 package io.tidemark.internal.replica;
 
-import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.ActorContext;
-import akka.actor.typed.javadsl.ReceiveBuilder;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.LogAccess;
 import io.tidemark.internal.replica.actor.ReplicaBackups;
 import io.tidemark.internal.replica.leader.Uploads;
-import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /** The backups of replicas in a test that neither uploads nor restores. */
 final class UnusedBackups implements ReplicaBackups.Factory, ReplicaBackups {
@@ -32,12 +28,5 @@ final class UnusedBackups implements ReplicaBackups.Factory, ReplicaBackups {
   @Override
   public void execute(ReplicaEffect.Maintenance effect) {
     throw new AssertionError("unexpected " + effect);
-  }
-
-  @Override
-  public ReceiveBuilder<ReplicaMessage> addHandlers(
-      ReceiveBuilder<ReplicaMessage> handlers,
-      Function<ReplicaInput, Behavior<ReplicaMessage>> runCore) {
-    return handlers;
   }
 }

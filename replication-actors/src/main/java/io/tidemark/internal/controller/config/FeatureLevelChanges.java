@@ -18,7 +18,6 @@ import io.tidemark.internal.version.FeatureLevel;
 import io.tidemark.internal.version.FeatureLevelTable;
 import java.util.List;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sets and raises the cluster's feature level on the active controller. Like Kafka's metadata
@@ -110,36 +109,6 @@ public final class FeatureLevelChanges {
     if (isDue) {
       setLevel(commonLevel, changes, effects);
     }
-  }
-
-  /**
-   * Gives a restored cluster the feature level of its backup. A higher level would take away the
-   * option of rolling back to an older release.
-   *
-   * @return a rejection if this cluster cannot use that level, and otherwise null
-   */
-  public static @Nullable Failed adoptBackupLevel(
-      FeatureLevel backupLevel, MetadataBatchBuilder changes) {
-    FeaturesImage features = changes.image().features();
-    int level = features.level().number();
-    if (backupLevel.number() == 0 || backupLevel.number() == level) {
-      return null;
-    }
-    if (!features.builds().values().stream().allMatch(it -> it.supports(backupLevel.number()))) {
-      return reject(
-          ErrorCode.UNSUPPORTED_VERSION,
-          "the backup has feature level %s, which not all nodes support; restore it with the version that wrote it",
-          backupLevel.number());
-    }
-    if (level > 0) {
-      return reject(
-          ErrorCode.UNSUPPORTED_VERSION,
-          "the backup has feature level %s, but this cluster is already at level %s. Start all nodes with empty directories and tidemark.restore.from: they then take the backup's level",
-          backupLevel.number(),
-          level);
-    }
-    changes.add(new MetadataRecord.FeatureLevelSet(backupLevel));
-    return null;
   }
 
   /**

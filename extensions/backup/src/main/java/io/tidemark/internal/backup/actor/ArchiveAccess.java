@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup.actor;
 
-import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.javadsl.ActorContext;
+import io.tidemark.internal.archive.ArchiveProgress;
 import io.tidemark.internal.archive.ArchiveTask;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.upload.ArchiveTaskCompleted;
@@ -9,9 +9,11 @@ import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.LogAccess;
+import io.tidemark.internal.replica.actor.ReplicaBackups;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.concurrent.CompletionException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,34 +23,30 @@ import org.jspecify.annotations.Nullable;
  */
 final class ArchiveAccess {
 
-  /**
-   * The result of an upload or a listing, as an input for the replica.
-   *
-   * @param failure null unless a read of the disk or the store has failed
-   */
-  record TaskCompleted(ReplicaInput input, @Nullable Throwable failure)
-      implements ReplicaMessage.Local, DeadLetterSuppression {}
-
   private final ActorContext<ReplicaMessage> context;
   private final @Nullable NodeObjectStore archive;
   private final PartitionId partition;
   private final LogAccess log;
+  private final Consumer<Throwable> failureListener;
   private volatile boolean closed;
 
   /**
    * Creates the access for the replica whose actor has this context.
    *
    * @param archive null on a node without a store
+   * @param failureListener receives the failures of tasks, because they may reveal damaged files
    */
   ArchiveAccess(
       ActorContext<ReplicaMessage> context,
       @Nullable NodeObjectStore archive,
       PartitionId partition,
-      LogAccess log) {
+      LogAccess log,
+      Consumer<Throwable> failureListener) {
     this.context = context;
     this.archive = archive;
     this.partition = partition;
     this.log = log;
+    this.failureListener = failureListener;
   }
 
   /** Starts an upload or a listing of the partition's objects. */
@@ -73,8 +71,16 @@ final class ArchiveAccess {
         store.upload(
             () -> task.run(source, store.folderOf(partition), clock.timestampForExpiryMs())),
         (progress, failure) ->
-            new TaskCompleted(
-                new ArchiveTaskCompleted(task, progress, reasonOf(failure)), failure));
+            new ReplicaBackups.Completed(() -> complete(task, progress, failure)));
+  }
+
+  /** Reports the failure of a task, if any, and returns its result. This runs inside the actor. */
+  private ReplicaInput complete(
+      ArchiveTask task, @Nullable ArchiveProgress progress, @Nullable Throwable failure) {
+    if (failure != null) {
+      failureListener.accept(failure);
+    }
+    return new ArchiveTaskCompleted(task, progress, reasonOf(failure));
   }
 
   private static @Nullable Throwable causeOf(Throwable failure) {

@@ -1,6 +1,5 @@
 package io.tidemark.internal.backup.actor;
 
-import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.ActorContext;
@@ -10,6 +9,7 @@ import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replica.actor.ReplicaBackups;
 import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
@@ -23,9 +23,6 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaBackupReader {
 
   private static final String DISPATCHER = "tidemark.restore-dispatcher";
-
-  record ReadCompleted(ReplicaInput.BackupRead input)
-      implements ReplicaMessage.Local, DeadLetterSuppression {}
 
   private final BackupCatalogProvider catalogs;
   private final PartitionId partition;
@@ -68,7 +65,11 @@ final class ReplicaBackupReader {
         .getSystem()
         .dispatchers()
         .lookup(DispatcherSelector.fromConfig(DISPATCHER))
-        .execute(() -> self.tell(new ReadCompleted(log.execute(read))));
+        .execute(
+            () -> {
+              ReplicaInput.BackupRead result = log.execute(read);
+              self.tell(new ReplicaBackups.Completed(() -> completeRead(result)));
+            });
   }
 
   /**
@@ -82,11 +83,11 @@ final class ReplicaBackupReader {
   }
 
   /** Notes that the read has ended, and returns its result. */
-  ReplicaInput.BackupRead completeRead(ReadCompleted read) {
-    if (runningRead != null && runningRead.requestId() == read.input().requestId()) {
+  private ReplicaInput.BackupRead completeRead(ReplicaInput.BackupRead read) {
+    if (runningRead != null && runningRead.requestId() == read.requestId()) {
       runningRead = null;
     }
-    return read.input();
+    return read;
   }
 
   /** Stops downloading in advance, and releases the memory for it. */

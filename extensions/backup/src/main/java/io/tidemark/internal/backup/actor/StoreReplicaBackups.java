@@ -1,30 +1,24 @@
 package io.tidemark.internal.backup.actor;
 
-import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.ActorContext;
-import akka.actor.typed.javadsl.ReceiveBuilder;
 import io.tidemark.internal.backup.upload.RunArchiveTask;
 import io.tidemark.internal.catalog.BackupCatalogProvider;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replica.actor.LogAccess;
 import io.tidemark.internal.replica.actor.ReplicaBackups;
-import io.tidemark.internal.replica.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes one replica's work on the object store. It passes uploads to {@link ArchiveAccess} and
- * the downloads of a restore to {@link ReplicaBackupReader}, and turns their results into inputs
- * for the replica's core.
+ * Executes one replica's work on the object store. It passes uploads to {@link ArchiveAccess}, and
+ * the downloads of a restore to {@link ReplicaBackupReader}.
  */
 final class StoreReplicaBackups implements ReplicaBackups {
   private final ActorContext<ReplicaMessage> context;
   private final ArchiveAccess archive;
   private final ReplicaBackupReader backup;
-  private final Consumer<Throwable> failureListener;
 
   /**
    * Creates the instance for the replica whose actor has this context.
@@ -39,8 +33,7 @@ final class StoreReplicaBackups implements ReplicaBackups {
       BackupCatalogProvider catalogs,
       Consumer<Throwable> failureListener) {
     this.context = context;
-    this.failureListener = failureListener;
-    archive = new ArchiveAccess(context, store, partition, log);
+    archive = new ArchiveAccess(context, store, partition, log, failureListener);
     backup = new ReplicaBackupReader(catalogs, partition);
   }
 
@@ -53,25 +46,6 @@ final class StoreReplicaBackups implements ReplicaBackups {
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
-  }
-
-  @Override
-  public ReceiveBuilder<ReplicaMessage> addHandlers(
-      ReceiveBuilder<ReplicaMessage> handlers,
-      Function<ReplicaInput, Behavior<ReplicaMessage>> runCore) {
-    return handlers
-        .onMessage(ArchiveAccess.TaskCompleted.class, task -> runCore.apply(completeTask(task)))
-        .onMessage(
-            ReplicaBackupReader.ReadCompleted.class,
-            read -> runCore.apply(backup.completeRead(read)));
-  }
-
-  /** Reports the failure of an operation on the object store, if any, and returns its result. */
-  private ReplicaInput completeTask(ArchiveAccess.TaskCompleted task) {
-    if (task.failure() != null) {
-      failureListener.accept(task.failure());
-    }
-    return task.input();
   }
 
   @Override

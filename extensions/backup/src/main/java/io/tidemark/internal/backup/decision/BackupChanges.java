@@ -4,13 +4,13 @@ import static io.tidemark.internal.controller.decision.ControllerRejections.reje
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.catalog.BackupManifest;
-import io.tidemark.internal.controller.config.FeatureLevelChanges;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;
 import io.tidemark.internal.controller.recovery.RestoreChanges;
 import io.tidemark.internal.controller.topic.NewPartitions;
 import io.tidemark.internal.metadata.BackupsImage;
+import io.tidemark.internal.metadata.FeaturesImage;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -27,6 +27,7 @@ import io.tidemark.internal.protocol.metadata.RestoreState.Phase;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.metadata.StoreOwnership;
+import io.tidemark.internal.version.FeatureLevel;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -144,8 +145,7 @@ public final class BackupChanges {
     return changes -> {
       ControllerResponse rejection = checkClusterIsUnused(changes.image());
       if (rejection == null) {
-        rejection =
-            FeatureLevelChanges.adoptBackupLevel(manifest.metadata().features().level(), changes);
+        rejection = adoptBackupLevel(manifest.metadata().features().level(), changes);
       }
       if (rejection != null) {
         return rejection;
@@ -156,6 +156,36 @@ public final class BackupChanges {
               origin.withOrder(orders.stream().findFirst().orElse(RestoreOrder.NONE), true)));
       return RestoreChanges.enterPhase(restore, Phase.CHECKING, changes);
     };
+  }
+
+  /**
+   * Gives a restored cluster the feature level of its backup. A higher level would take away the
+   * option of rolling back to an older release.
+   *
+   * @return a rejection if this cluster cannot use that level, and otherwise null
+   */
+  private static @Nullable ControllerResponse adoptBackupLevel(
+      FeatureLevel backupLevel, MetadataBatchBuilder changes) {
+    FeaturesImage features = changes.image().features();
+    int level = features.level().number();
+    if (backupLevel.number() == 0 || backupLevel.number() == level) {
+      return null;
+    }
+    if (!features.builds().values().stream().allMatch(it -> it.supports(backupLevel.number()))) {
+      return reject(
+          ErrorCode.UNSUPPORTED_VERSION,
+          "the backup has feature level %s, which not all nodes support; restore it with the version that wrote it",
+          backupLevel.number());
+    }
+    if (level > 0) {
+      return reject(
+          ErrorCode.UNSUPPORTED_VERSION,
+          "the backup has feature level %s, but this cluster is already at level %s. Start all nodes with empty directories and tidemark.restore.from: they then take the backup's level",
+          backupLevel.number(),
+          level);
+    }
+    changes.add(new MetadataRecord.FeatureLevelSet(backupLevel));
+    return null;
   }
 
   /**
