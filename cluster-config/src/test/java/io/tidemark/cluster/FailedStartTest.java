@@ -40,6 +40,8 @@ class FailedStartTest {
         settings,
         """
         include classpath("tidemark-node.conf")
+        # The multi-node test kit on the class path of the tests has an older version.
+        akka.fail-mixed-versions = off
         akka.coordinated-shutdown.exit-jvm = on
         akka.remote.artery.canonical { hostname = "127.0.0.1", port = %1$s }
         tidemark.broker.id = 1
