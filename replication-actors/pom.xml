@@ -123,7 +123,7 @@
                    protocol-bugs.txt tests these checks instead. -->
               <excludedClasses>*Invariants,*Invariants$*</excludedClasses>
               <targetTests>
-                <test>io.tidemark.internal.replica*</test>
+                <test>io.tidemark.internal.partition*</test>
                 <test>io.tidemark.internal.quorum.*</test>
                 <test>io.tidemark.internal.controller.*</test>
               </targetTests>

@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.internal.controller.ControllerStory;
 import io.tidemark.internal.quorum.QuorumStory;
-import io.tidemark.internal.replica.PartitionStory;
+import io.tidemark.internal.partition.PartitionStory;
 import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.util.List;

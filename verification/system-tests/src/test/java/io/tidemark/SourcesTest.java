@@ -181,7 +181,7 @@ class SourcesTest {
             "internal.journal.plugin.SegmentSnapshotStore",
             "internal.journal.StorageThreads",
             "internal.kafka.admin.LogDirRequests",
-            "internal.replica.actor.BackgroundLogger",
+            "internal.partition.actor.BackgroundLogger",
             "internal.backup.actor.NodeObjectStore",
             // It has a time limit.
             "cluster.internal.node.ControlledShutdown"),

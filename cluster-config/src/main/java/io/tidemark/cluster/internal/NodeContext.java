@@ -4,8 +4,8 @@ import akka.actor.typed.ActorSystem;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.quorum.model.QuorumMember;
-import io.tidemark.internal.replica.actor.LocalReplicas;
-import io.tidemark.internal.replica.actor.RemoteReplicas;
+import io.tidemark.internal.partition.actor.LocalReplicas;
+import io.tidemark.internal.partition.actor.RemoteReplicas;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 

@@ -17,7 +17,7 @@ import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.entityjournal.store.SnapshotStore;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.partition.actor.PartitionReplica;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

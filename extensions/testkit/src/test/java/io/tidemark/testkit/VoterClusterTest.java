@@ -13,7 +13,7 @@ import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.VotersRecord;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.ParsedBatches;
-import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.partition.actor.PartitionReplica;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

@@ -21,8 +21,8 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker
 import io.tidemark.internal.protocol.controller.ControllerRequest.ResignController;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.internal.replica.model.PartitionView;
-import io.tidemark.internal.replica.model.ReplicaNotice;
+import io.tidemark.internal.partition.model.PartitionView;
+import io.tidemark.internal.partition.model.ReplicaNotice;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.retry.RetryState;
 import io.tidemark.internal.version.FeatureLevelTable;

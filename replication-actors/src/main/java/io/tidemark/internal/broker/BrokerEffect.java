@@ -7,7 +7,7 @@ import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
-import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.partition.model.PartitionView;
 
 /**
  * An action, such as contacting the controller or deleting a log, that {@code BrokerCore} returns

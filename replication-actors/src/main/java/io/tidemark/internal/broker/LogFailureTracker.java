@@ -12,7 +12,7 @@ import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ReportReplicas;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.internal.replica.model.PartitionView;
+import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.retry.Backoff;
 import java.util.ArrayList;
 import java.util.HashMap;

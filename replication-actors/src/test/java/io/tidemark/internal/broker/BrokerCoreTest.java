@@ -22,7 +22,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.internal.replica.model.ReplicaNotice;
+import io.tidemark.internal.partition.model.ReplicaNotice;
 import io.tidemark.internal.version.FeatureLevel;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.replication;
 
-import static io.tidemark.internal.replica.ScenarioBatches.transactionalRecord;
+import static io.tidemark.internal.partition.ScenarioBatches.transactionalRecord;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
@@ -16,8 +16,8 @@ import io.tidemark.internal.protocol.replica.FetchResponse.AbortedTransaction;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
-import io.tidemark.internal.replica.ScenarioBatches;
-import io.tidemark.internal.replica.ScenarioReplica;
+import io.tidemark.internal.partition.ScenarioBatches;
+import io.tidemark.internal.partition.ScenarioReplica;
 import io.tidemark.internal.replication.ReplicaEffect.ReadAndRespond;
 import io.tidemark.internal.replication.ReplicaEffect.SearchAndRespond;
 import java.nio.ByteBuffer;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.replication;
 
-import static io.tidemark.internal.replica.ScenarioBatches.joined;
-import static io.tidemark.internal.replica.ScenarioBatches.numberedBatch;
+import static io.tidemark.internal.partition.ScenarioBatches.joined;
+import static io.tidemark.internal.partition.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replication.ReplicaScenario.MS;
 import static org.assertj.core.api.Assertions.assertThat;
 

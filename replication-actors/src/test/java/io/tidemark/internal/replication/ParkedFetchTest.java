@@ -11,7 +11,7 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
-import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
 import java.util.ArrayList;
 import java.util.List;

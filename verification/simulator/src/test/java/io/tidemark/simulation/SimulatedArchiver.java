@@ -9,7 +9,7 @@ import io.tidemark.internal.archive.format.PartitionFolder;
 import io.tidemark.internal.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.upload.ArchiveTaskCompleted;
 import io.tidemark.internal.log.compaction.BatchSource;
-import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import io.tidemark.simulation.plan.SimulationFeature;
 import java.nio.ByteBuffer;

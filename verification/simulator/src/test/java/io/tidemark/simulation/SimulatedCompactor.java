@@ -7,7 +7,7 @@ import io.tidemark.internal.log.CompactionState;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.log.compaction.LogCompactor;
-import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 

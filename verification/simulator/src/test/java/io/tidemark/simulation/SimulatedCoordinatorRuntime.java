@@ -17,7 +17,7 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
-import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.standby.Standby;
 import io.tidemark.internal.standby.TimeSlice;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;

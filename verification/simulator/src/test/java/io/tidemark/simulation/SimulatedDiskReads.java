@@ -2,8 +2,8 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
 
-import io.tidemark.internal.replica.model.DiskRead;
-import io.tidemark.internal.replica.model.DiskReadQueue;
+import io.tidemark.internal.partition.model.DiskRead;
+import io.tidemark.internal.partition.model.DiskReadQueue;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.VirtualTimeScheduler;
 import java.util.ArrayList;

@@ -26,7 +26,7 @@ import io.tidemark.internal.quorum.StaleDirectoryCheck;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumMember;
-import io.tidemark.internal.replica.PendingRequests;
+import io.tidemark.internal.partition.PendingRequests;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;

@@ -14,7 +14,7 @@ import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.replica.ReplicaCore;
+import io.tidemark.internal.partition.ReplicaCore;
 import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.EventTrace;

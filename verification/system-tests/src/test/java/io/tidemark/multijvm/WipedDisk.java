@@ -11,7 +11,7 @@ import io.tidemark.internal.cli.local.TemporaryDirectories;
 import io.tidemark.internal.inspect.InspectedEntry;
 import io.tidemark.internal.inspect.StorageInspection;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.partition.actor.PartitionReplica;
 import io.tidemark.processes.ForkedJava;
 import io.tidemark.processes.Polling;
 import java.io.IOException;

@@ -2,7 +2,7 @@ package io.tidemark.cluster.internal.replica;
 
 import io.tidemark.internal.journal.LocalStorage;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.partition.actor.PartitionReplica;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.List;
 import org.slf4j.Logger;

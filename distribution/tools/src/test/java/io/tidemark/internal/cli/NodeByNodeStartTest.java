@@ -8,7 +8,7 @@ import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.inspect.StorageInspection;
 import io.tidemark.internal.log.VotersRecord;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.partition.actor.PartitionReplica;
 import io.tidemark.testkit.LocalCluster;
 import io.tidemark.testkit.NumberedRecords;
 import java.io.IOException;

@@ -23,7 +23,7 @@ class KafkaArchitectureTest {
         .resideInAnyPackage(
             "akka..",
             "io.tidemark.internal.wire..",
-            "io.tidemark.internal.replica..",
+            "io.tidemark.internal.partition..",
             "io.tidemark.internal.quorum..",
             "io.tidemark.client..",
             "io.tidemark.cluster..",

@@ -1,7 +1,7 @@
 package io.tidemark.internal.broker.access;
 
 import io.tidemark.internal.format.Voter;
-import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.internal.partition.ReplicaStatus;
 import java.util.List;
 
 /**

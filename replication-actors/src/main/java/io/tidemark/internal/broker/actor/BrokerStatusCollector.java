@@ -3,7 +3,7 @@ package io.tidemark.internal.broker.actor;
 import io.tidemark.internal.broker.BrokerEffect;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.format.Voter;
-import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.internal.partition.ReplicaStatus;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;

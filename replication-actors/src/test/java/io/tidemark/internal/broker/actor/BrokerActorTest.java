@@ -29,9 +29,9 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.replica.actor.LocalReplicas;
-import io.tidemark.internal.replica.actor.TruncationRecorder;
-import io.tidemark.internal.replica.model.ReplicaNotice.ReplicaFailed;
+import io.tidemark.internal.partition.actor.LocalReplicas;
+import io.tidemark.internal.partition.actor.TruncationRecorder;
+import io.tidemark.internal.partition.model.ReplicaNotice.ReplicaFailed;
 import io.tidemark.internal.security.Authorizer;
 import io.tidemark.internal.security.RequestGate;
 import io.tidemark.internal.wire.BrokerMessage;

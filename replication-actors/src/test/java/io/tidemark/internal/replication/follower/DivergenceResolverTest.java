@@ -6,7 +6,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
-import io.tidemark.internal.replica.ScenarioReplica;
+import io.tidemark.internal.partition.ScenarioReplica;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaStep;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
-import static io.tidemark.internal.replica.ScenarioReplica.epochEntry;
+import static io.tidemark.internal.partition.ScenarioReplica.epochEntry;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNull;
@@ -12,8 +12,8 @@ import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.Diverging;
-import io.tidemark.internal.replica.ScenarioReplica;
-import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.partition.ScenarioReplica;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.ArrayList;

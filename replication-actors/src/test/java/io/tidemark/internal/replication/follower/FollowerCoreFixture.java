@@ -1,6 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
-import static io.tidemark.internal.replica.ScenarioBatches.numberedBatch;
+import static io.tidemark.internal.partition.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replication.ReplicaScenario.MS;
 import static io.tidemark.internal.replication.ReplicaScenario.PARTITION;
 import static io.tidemark.internal.time.Deadlines.NEVER;
@@ -12,7 +12,7 @@ import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
-import io.tidemark.internal.replica.ScenarioReplica;
+import io.tidemark.internal.partition.ScenarioReplica;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaEffect.Send;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
-import static io.tidemark.internal.replica.ScenarioBatches.joined;
+import static io.tidemark.internal.partition.ScenarioBatches.joined;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.EPOCH;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.FIRST_BATCH_END;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.LOG_END;

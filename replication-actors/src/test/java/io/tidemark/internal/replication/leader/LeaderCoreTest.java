@@ -23,7 +23,7 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
-import io.tidemark.internal.replica.ScenarioBatches;
+import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaEffect.ReadAndRespond;
 import io.tidemark.internal.replication.throttle.TokenBucket;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.replication.leader;
 
-import static io.tidemark.internal.replica.ScenarioBatches.numberedBatch;
+import static io.tidemark.internal.partition.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replication.leader.LeaderCoreFixture.EPOCH;
 import static io.tidemark.internal.replication.leader.LeaderCoreFixture.FOLLOWER;
 import static io.tidemark.internal.replication.leader.LeaderCoreFixture.LOG_END;
@@ -10,7 +10,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.record.RecordBatch;
-import io.tidemark.internal.replica.ScenarioBatches;
+import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaStep;
 import java.util.List;

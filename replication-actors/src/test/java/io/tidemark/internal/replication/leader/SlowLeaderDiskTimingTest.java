@@ -1,6 +1,6 @@
 package io.tidemark.internal.replication.leader;
 
-import static io.tidemark.internal.replica.ScenarioBatches.numberedBatch;
+import static io.tidemark.internal.partition.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replication.ReplicaScenario.MS;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;

@@ -6,7 +6,7 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.record.RecordBatch;
-import io.tidemark.internal.replica.CompactedPartition;
+import io.tidemark.internal.partition.CompactedPartition;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -22,7 +22,7 @@ import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.TransactionRequest.AddPartitions;
-import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.simulation.SimulatedNode;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;

@@ -19,8 +19,8 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition
 import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.internal.replica.model.PartitionView;
-import io.tidemark.internal.replica.model.ReplicaTopicConfig;
+import io.tidemark.internal.partition.model.PartitionView;
+import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

@@ -23,7 +23,7 @@ import io.tidemark.internal.metadata.MetadataBatchCodec;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.partition.actor.PartitionReplica;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;

@@ -12,7 +12,7 @@ import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
 import io.tidemark.internal.record.RecordBatchBuilder;
-import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.partition.actor.PartitionReplica;
 import io.tidemark.testkit.StoppedNodeLog;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;

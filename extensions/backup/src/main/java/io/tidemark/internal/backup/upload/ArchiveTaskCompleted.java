@@ -2,7 +2,7 @@ package io.tidemark.internal.backup.upload;
 
 import io.tidemark.internal.archive.ArchiveProgress;
 import io.tidemark.internal.archive.ArchiveTask;
-import io.tidemark.internal.replica.model.ReplicaInput;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import org.jspecify.annotations.Nullable;
 
 /**

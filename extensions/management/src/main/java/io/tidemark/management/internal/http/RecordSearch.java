@@ -14,7 +14,7 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.replica.actor.LogAccess;
+import io.tidemark.internal.partition.actor.LogAccess;
 import io.tidemark.machine.internal.core.model.StoredValueFormatter;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;

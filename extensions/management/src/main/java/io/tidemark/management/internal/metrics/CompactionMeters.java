@@ -2,8 +2,8 @@ package io.tidemark.management.internal.metrics;
 
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
-import io.tidemark.internal.replica.ReplicaStatus;
-import io.tidemark.internal.replica.compaction.CompactionStatus;
+import io.tidemark.internal.partition.ReplicaStatus;
+import io.tidemark.internal.partition.compaction.CompactionStatus;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.management.internal.status.NodeReport;
 import java.util.List;

@@ -4,7 +4,7 @@ import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.internal.partition.ReplicaStatus;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;

@@ -4,7 +4,7 @@ import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.replica.ReplicaStatus;
+import io.tidemark.internal.partition.ReplicaStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

@@ -22,7 +22,7 @@ import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.replica.actor.PartitionReplica;
+import io.tidemark.internal.partition.actor.PartitionReplica;
 import io.tidemark.internal.standby.InitialLoadTracker;
 import io.tidemark.internal.standby.MissingMachineTypes;
 import io.tidemark.internal.standby.ReplicatedState;
