@@ -1,6 +1,6 @@
 package io.tidemark.storage;
 
-import io.tidemark.internal.journal.metrics.StorageCounters;
+import io.tidemark.internal.storage.metrics.StorageCounters;
 
 /**
  * An immutable snapshot of how much the local journal has written, flushed and recovered since this

@@ -2,7 +2,7 @@ package io.tidemark.storage;
 
 import akka.actor.ClassicActorSystemProvider;
 import io.tidemark.common.StorageException;
-import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.storage.LocalStorage;
 
 /**
  * Gives access to the statistics of an actor system's local storage, which partition replicas and

@@ -178,8 +178,8 @@ class SourcesTest {
             "internal.supervision.FatalFailureMonitor",
             // Their pools replace a thread that has failed.
             "internal.dispatch.ElasticThreadPool",
-            "internal.journal.plugin.SegmentSnapshotStore",
-            "internal.journal.StorageThreads",
+            "internal.storage.plugin.SegmentSnapshotStore",
+            "internal.storage.StorageThreads",
             "internal.kafka.admin.LogDirRequests",
             "internal.partition.actor.BackgroundLogger",
             "internal.backup.actor.NodeObjectStore",

@@ -15,7 +15,7 @@ import io.tidemark.client.RecordMetadata;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.jvm.Mounts;
 import io.tidemark.serialization.Serializer;

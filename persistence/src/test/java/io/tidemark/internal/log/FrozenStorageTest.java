@@ -8,7 +8,7 @@ import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.format.Voter;
-import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;

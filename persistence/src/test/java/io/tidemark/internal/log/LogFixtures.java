@@ -1,11 +1,11 @@
 package io.tidemark.internal.log;
 
 import io.tidemark.common.Compression;
-import io.tidemark.internal.journal.log.SegmentLog;
-import io.tidemark.internal.journal.log.SegmentLogFixture;
-import io.tidemark.internal.journal.segment.EncodedAtomicWrite;
-import io.tidemark.internal.journal.segment.EntryEncoder;
-import io.tidemark.internal.journal.segment.WriteBufferPool;
+import io.tidemark.internal.storage.log.SegmentLog;
+import io.tidemark.internal.storage.log.SegmentLogFixture;
+import io.tidemark.internal.storage.segment.EncodedAtomicWrite;
+import io.tidemark.internal.storage.segment.EntryEncoder;
+import io.tidemark.internal.storage.segment.WriteBufferPool;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.read.JournalEntrySource;
 import io.tidemark.internal.record.RecordBatchBuilder;

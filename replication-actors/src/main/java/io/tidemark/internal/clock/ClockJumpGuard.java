@@ -2,7 +2,7 @@ package io.tidemark.internal.clock;
 
 import static java.util.concurrent.TimeUnit.HOURS;
 
-import io.tidemark.internal.journal.directory.ClockCheckpoint;
+import io.tidemark.internal.storage.directory.ClockCheckpoint;
 import java.util.OptionalLong;
 
 /**

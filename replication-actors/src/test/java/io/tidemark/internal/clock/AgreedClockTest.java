@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.internal.journal.directory.ClockCheckpoint;
+import io.tidemark.internal.storage.directory.ClockCheckpoint;
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.MedianTime;
 import java.util.ArrayList;

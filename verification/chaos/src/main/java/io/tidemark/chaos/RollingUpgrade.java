@@ -8,7 +8,7 @@ import io.tidemark.client.TopicException;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.internal.cli.local.TemporaryDirectories;
-import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.storage.directory.DirectoryIdentity;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.RequiredFeatureLevel;

@@ -4,7 +4,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigException;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.common.StorageException;
-import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.storage.directory.DirectoryIdentity;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.quorum.ClusterIdentityCheck;

@@ -1,6 +1,6 @@
 package io.tidemark.cluster.internal.replica;
 
-import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.partition.actor.PartitionReplica;
 import io.tidemark.internal.text.EscapingLogger;

@@ -7,7 +7,7 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.ManualTime;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.NodeFailure;
-import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.storage.directory.StorageDirectory;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.io.IOException;
 import java.nio.file.Files;

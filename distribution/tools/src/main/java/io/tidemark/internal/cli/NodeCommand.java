@@ -15,7 +15,7 @@ import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.cli.admin.BackupTaskClient;
 import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.cli.local.ProcessCluster;
-import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.storage.directory.DirectoryIdentity;
 import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.internal.text.HostAddresses;
 import io.tidemark.management.TidemarkManagement;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.inspect;
 
 import io.tidemark.internal.format.Voter;
-import io.tidemark.internal.journal.segment.StoredEntry;
+import io.tidemark.internal.storage.segment.StoredEntry;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;

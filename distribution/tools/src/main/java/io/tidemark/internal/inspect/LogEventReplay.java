@@ -1,8 +1,8 @@
 package io.tidemark.internal.inspect;
 
-import io.tidemark.internal.journal.check.DamageReport;
-import io.tidemark.internal.journal.segment.StoredEntry;
-import io.tidemark.internal.journal.snapshot.StoredSnapshot;
+import io.tidemark.internal.storage.check.DamageReport;
+import io.tidemark.internal.storage.segment.StoredEntry;
+import io.tidemark.internal.storage.snapshot.StoredSnapshot;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogState;

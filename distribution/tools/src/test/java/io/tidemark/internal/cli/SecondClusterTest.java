@@ -21,7 +21,7 @@ import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.cli.admin.SelfHealingTest;
-import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.storage.directory.DirectoryIdentity;
 import io.tidemark.testkit.LocalCluster;
 import io.tidemark.testkit.NumberedRecords;
 import java.io.IOException;

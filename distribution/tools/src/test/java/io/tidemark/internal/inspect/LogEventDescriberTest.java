@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.Voter;
-import io.tidemark.internal.journal.segment.StoredEntry;
+import io.tidemark.internal.storage.segment.StoredEntry;
 import io.tidemark.internal.log.CompactionHistory;
 import io.tidemark.internal.log.ErasureProgress;
 import io.tidemark.internal.log.LogEvent;

@@ -28,7 +28,7 @@ class KafkaArchitectureTest {
             "io.tidemark.client..",
             "io.tidemark.cluster..",
             "io.tidemark.internal.log..",
-            "io.tidemark.internal.journal..")
+            "io.tidemark.internal.storage..")
         .check(classes);
   }
 }

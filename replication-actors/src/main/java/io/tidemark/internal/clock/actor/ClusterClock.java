@@ -7,7 +7,7 @@ import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.clock.AgreedTimeOffsets;
 import io.tidemark.internal.clock.ClockJumpGuard;
 import io.tidemark.internal.clock.ClockSkew;
-import io.tidemark.internal.journal.directory.ClockCheckpoint;
+import io.tidemark.internal.storage.directory.ClockCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.wire.ProducerClock;
 import java.util.concurrent.TimeUnit;

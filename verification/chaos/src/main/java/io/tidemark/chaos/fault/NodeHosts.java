@@ -1,6 +1,6 @@
 package io.tidemark.chaos.fault;
 
-import io.tidemark.internal.journal.directory.DirectoryLock;
+import io.tidemark.internal.storage.directory.DirectoryLock;
 import io.tidemark.testkit.internal.faults.NodeFaults;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.Closeable;

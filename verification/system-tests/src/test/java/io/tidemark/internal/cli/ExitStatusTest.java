@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.internal.FreePorts;
-import io.tidemark.internal.journal.directory.StorageDirectory;
+import io.tidemark.internal.storage.directory.StorageDirectory;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.cli.demo;
 
-import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.storage.files.DurableFiles;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

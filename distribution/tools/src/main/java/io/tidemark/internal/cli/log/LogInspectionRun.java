@@ -9,7 +9,7 @@ import io.tidemark.internal.inspect.InspectedEntry;
 import io.tidemark.internal.inspect.InspectedSnapshot;
 import io.tidemark.internal.inspect.LogInspectionReport;
 import io.tidemark.internal.inspect.StorageInspection;
-import io.tidemark.internal.journal.check.ReadOnlyStorage.UsageState;
+import io.tidemark.internal.storage.check.ReadOnlyStorage.UsageState;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.io.IOException;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.cli.quorum;
 
 import io.tidemark.internal.inspect.StorageInspection;
-import io.tidemark.internal.journal.check.ReadOnlyStorage.UsageState;
-import io.tidemark.internal.journal.directory.DirectoryIdentity;
+import io.tidemark.internal.storage.check.ReadOnlyStorage.UsageState;
+import io.tidemark.internal.storage.directory.DirectoryIdentity;
 import java.io.IOException;
 import java.nio.file.Path;
 import picocli.CommandLine;

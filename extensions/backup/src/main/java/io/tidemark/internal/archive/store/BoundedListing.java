@@ -1,6 +1,6 @@
 package io.tidemark.internal.archive.store;
 
-import io.tidemark.internal.journal.files.StrayFiles;
+import io.tidemark.internal.storage.files.StrayFiles;
 import java.util.List;
 import java.util.NavigableSet;
 import java.util.TreeSet;

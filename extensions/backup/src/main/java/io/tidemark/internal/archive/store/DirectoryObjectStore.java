@@ -2,7 +2,7 @@ package io.tidemark.internal.archive.store;
 
 import static java.util.concurrent.TimeUnit.DAYS;
 
-import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.storage.files.DurableFiles;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

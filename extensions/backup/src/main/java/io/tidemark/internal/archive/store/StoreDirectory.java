@@ -5,8 +5,8 @@ import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
 
-import io.tidemark.internal.journal.files.DurableFiles;
-import io.tidemark.internal.journal.files.WindowsFiles;
+import io.tidemark.internal.storage.files.DurableFiles;
+import io.tidemark.internal.storage.files.WindowsFiles;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.channels.FileChannel;

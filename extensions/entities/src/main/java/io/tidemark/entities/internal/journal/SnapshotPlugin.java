@@ -14,7 +14,7 @@ import io.tidemark.internal.dispatch.PerEntitySequencer;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
-import io.tidemark.internal.journal.plugin.AtomicSnapshotStore;
+import io.tidemark.internal.storage.plugin.AtomicSnapshotStore;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;

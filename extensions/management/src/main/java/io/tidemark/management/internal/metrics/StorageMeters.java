@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Timer;
-import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.storage.LocalStorage;
 import java.io.IOException;
 import java.nio.file.FileStore;
 import java.nio.file.Files;

@@ -1,6 +1,6 @@
 package io.tidemark.management.internal.monitor;
 
-import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.metrics.LatencyHistogram;
 import io.tidemark.management.internal.status.NodeReport.Disk;
 import java.io.IOException;

@@ -11,7 +11,7 @@ import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.internal.coordinator.actor.CoordinatorRuntimeActor;
 import io.tidemark.internal.coordinator.actor.StandbyInbox;
 import io.tidemark.internal.dispatch.Trampoline;
-import io.tidemark.internal.journal.LocalStorage;
+import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;

@@ -1,7 +1,7 @@
 package io.tidemark.cluster.internal.hosting;
 
-import io.tidemark.internal.journal.LocalStorage;
-import io.tidemark.internal.journal.files.DurableFiles;
+import io.tidemark.internal.storage.LocalStorage;
+import io.tidemark.internal.storage.files.DurableFiles;
 import io.tidemark.internal.stream.CheckpointStore;
 import io.tidemark.internal.stream.StateCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
