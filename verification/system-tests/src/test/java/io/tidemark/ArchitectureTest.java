@@ -357,7 +357,7 @@ class ArchitectureTest {
             "/(replication-actors|services|backup)/target/|/tidemark-(replication-actors|services|backup)-");
     return classes.stream()
         // Like the persistence module, this package is the way to the storage, and blocks on it.
-        .filter(it -> !isBelow(it, "internal.archive"))
+        .filter(it -> !isBelow(it, "internal.backup.archive"))
         .filter(it -> location.matcher(it.getSource().orElseThrow().getUri().toString()).find());
   }
 

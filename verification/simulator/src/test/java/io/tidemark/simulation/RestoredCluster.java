@@ -6,10 +6,10 @@ import static io.tidemark.simulation.engine.ClusterInvariant.RESTORE_IS_CORRECT;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.archive.ArchiveListing;
-import io.tidemark.internal.archive.CoveringObjects;
-import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.archive.ArchiveListing;
+import io.tidemark.internal.backup.archive.CoveringObjects;
+import io.tidemark.internal.backup.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;

@@ -4,8 +4,8 @@ import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTERS_ARE_ISOLATED;
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 
-import io.tidemark.internal.archive.MemoryStore;
-import io.tidemark.internal.catalog.FencingTokenFolder;
+import io.tidemark.internal.backup.archive.MemoryStore;
+import io.tidemark.internal.backup.catalog.FencingTokenFolder;
 import io.tidemark.internal.invariant.InvariantError;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;

@@ -2,11 +2,11 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.internal.archive.ArchiveProgress;
-import io.tidemark.internal.archive.ArchiveTask;
-import io.tidemark.internal.archive.MemoryStore;
-import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.ArchiveProgress;
+import io.tidemark.internal.backup.archive.ArchiveTask;
+import io.tidemark.internal.backup.archive.MemoryStore;
+import io.tidemark.internal.backup.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.upload.ArchiveTaskCompleted;
 import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.partition.model.ReplicaInput;

@@ -1,7 +1,7 @@
 package io.tidemark.simulation;
 
-import io.tidemark.internal.archive.store.ObjectStore;
-import io.tidemark.internal.catalog.FencedObjectStore;
+import io.tidemark.internal.backup.archive.store.ObjectStore;
+import io.tidemark.internal.backup.catalog.FencedObjectStore;
 import io.tidemark.internal.metadata.MetadataImage;
 import java.util.function.BooleanSupplier;
 

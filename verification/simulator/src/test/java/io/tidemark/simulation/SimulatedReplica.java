@@ -5,7 +5,7 @@ import static io.tidemark.simulation.engine.ClusterInvariant.ARCHIVE_KEEPS_NEEDE
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.backup.upload.RunArchiveTask;
-import io.tidemark.internal.catalog.BackupLogReader;
+import io.tidemark.internal.backup.catalog.BackupLogReader;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;

@@ -3,12 +3,12 @@ package io.tidemark.internal.backup;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
-import io.tidemark.internal.archive.store.ObjectStore;
-import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.ObjectStore;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupSettings;
-import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.BackupCatalogProvider;
-import io.tidemark.internal.catalog.FencedObjectStore;
+import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
+import io.tidemark.internal.backup.catalog.FencedObjectStore;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.log.index.LeaderEpochs;

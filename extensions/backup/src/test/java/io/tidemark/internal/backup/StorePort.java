@@ -1,9 +1,9 @@
 package io.tidemark.internal.backup;
 
-import io.tidemark.internal.archive.store.ObjectStore;
-import io.tidemark.internal.archive.store.ObjectStoreException;
-import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.backup.archive.store.ObjectStore;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.function.Consumer;

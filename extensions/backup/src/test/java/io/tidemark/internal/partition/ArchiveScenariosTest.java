@@ -20,11 +20,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.archive.ArchiveListing;
-import io.tidemark.internal.archive.format.ArchivedObject;
-import io.tidemark.internal.archive.format.LogRange;
-import io.tidemark.internal.archive.format.ObjectName;
-import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.ArchiveListing;
+import io.tidemark.internal.backup.archive.format.ArchivedObject;
+import io.tidemark.internal.backup.archive.format.LogRange;
+import io.tidemark.internal.backup.archive.format.ObjectName;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.upload.ArchiveTaskCompleted;
 import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogEvent;

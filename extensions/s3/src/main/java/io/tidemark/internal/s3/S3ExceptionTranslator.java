@@ -1,6 +1,6 @@
 package io.tidemark.internal.s3;
 
-import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import java.net.UnknownHostException;
 import java.util.Objects;
 import software.amazon.awssdk.awscore.exception.AwsErrorDetails;

@@ -1,9 +1,9 @@
 package io.tidemark.internal.s3;
 
-import io.tidemark.internal.archive.store.BoundedListing;
-import io.tidemark.internal.archive.store.ObjectStore;
-import io.tidemark.internal.archive.store.ObjectStoreException;
-import io.tidemark.internal.archive.store.StoreLimits;
+import io.tidemark.internal.backup.archive.store.BoundedListing;
+import io.tidemark.internal.backup.archive.store.ObjectStore;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.StoreLimits;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;

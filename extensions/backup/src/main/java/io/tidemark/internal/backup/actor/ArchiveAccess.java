@@ -1,9 +1,9 @@
 package io.tidemark.internal.backup.actor;
 
 import akka.actor.typed.javadsl.ActorContext;
-import io.tidemark.internal.archive.ArchiveProgress;
-import io.tidemark.internal.archive.ArchiveTask;
-import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.ArchiveProgress;
+import io.tidemark.internal.backup.archive.ArchiveTask;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.upload.ArchiveTaskCompleted;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.log.compaction.BatchSource;

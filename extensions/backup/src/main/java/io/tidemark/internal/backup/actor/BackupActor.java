@@ -15,7 +15,7 @@ import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.internal.backup.BackupCoreSupervisor;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
-import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.logging.NodeLoggerNames;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.backup.actor;
 
 import com.typesafe.config.Config;
-import io.tidemark.internal.archive.ArchiveSettings;
-import io.tidemark.internal.archive.store.ObjectStores;
+import io.tidemark.internal.backup.archive.ArchiveSettings;
+import io.tidemark.internal.backup.archive.store.ObjectStores;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;

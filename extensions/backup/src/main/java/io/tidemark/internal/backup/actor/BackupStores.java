@@ -1,13 +1,13 @@
 package io.tidemark.internal.backup.actor;
 
 import com.typesafe.config.Config;
-import io.tidemark.internal.archive.ObjectPrefetcher;
-import io.tidemark.internal.archive.store.ObjectStore;
-import io.tidemark.internal.archive.store.ObjectStores;
+import io.tidemark.internal.backup.archive.ObjectPrefetcher;
+import io.tidemark.internal.backup.archive.store.ObjectStore;
+import io.tidemark.internal.backup.archive.store.ObjectStores;
 import io.tidemark.internal.backup.context.BackupSettings;
-import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.BackupCatalogProvider;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import java.lang.ref.SoftReference;
 import java.util.Iterator;

@@ -1,10 +1,10 @@
 package io.tidemark.internal.backup.actor;
 
-import io.tidemark.internal.archive.ArchiveSettings;
-import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.archive.store.ObjectStore;
-import io.tidemark.internal.archive.store.ObjectStoreException;
-import io.tidemark.internal.catalog.FencedObjectStore;
+import io.tidemark.internal.backup.archive.ArchiveSettings;
+import io.tidemark.internal.backup.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.archive.store.ObjectStore;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.catalog.FencedObjectStore;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.backup.context;
 
-import io.tidemark.internal.catalog.BackupCatalogProvider;
+import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.controller.ControllerResponse;

@@ -3,7 +3,7 @@ package io.tidemark.internal.backup.context;
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BackupTaskState;
 import java.util.List;

@@ -1,17 +1,17 @@
 package io.tidemark.internal.backup.continuous;
 
-import io.tidemark.internal.archive.ArchiveListing;
-import io.tidemark.internal.archive.CoveringObjects;
-import io.tidemark.internal.archive.format.LogRange;
-import io.tidemark.internal.archive.format.ObjectName;
-import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.archive.ArchiveListing;
+import io.tidemark.internal.backup.archive.CoveringObjects;
+import io.tidemark.internal.backup.archive.format.LogRange;
+import io.tidemark.internal.backup.archive.format.ObjectName;
+import io.tidemark.internal.backup.archive.format.PartitionFolder;
 import io.tidemark.internal.backup.context.BackupHealth;
 import io.tidemark.internal.backup.context.BackupHealth.ProblemSource;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
-import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.BackupManifest;
-import io.tidemark.internal.catalog.DamagedObjects;
+import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.DamagedObjects;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.ArrayDeque;
 import java.util.ArrayList;

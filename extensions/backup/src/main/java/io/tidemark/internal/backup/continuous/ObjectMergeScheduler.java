@@ -2,15 +2,15 @@ package io.tidemark.internal.backup.continuous;
 
 import static java.util.Objects.requireNonNull;
 
-import io.tidemark.internal.archive.ArchiveListing;
-import io.tidemark.internal.archive.ObjectMergePass;
-import io.tidemark.internal.archive.ObjectMergePolicy;
-import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.ArchiveListing;
+import io.tidemark.internal.backup.archive.ObjectMergePass;
+import io.tidemark.internal.backup.archive.ObjectMergePolicy;
+import io.tidemark.internal.backup.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupHealth;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.ArrayDeque;

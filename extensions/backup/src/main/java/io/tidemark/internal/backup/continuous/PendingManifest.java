@@ -1,12 +1,12 @@
 package io.tidemark.internal.backup.continuous;
 
-import io.tidemark.internal.archive.ArchiveListing;
-import io.tidemark.internal.archive.CoveringObjects;
-import io.tidemark.internal.archive.format.LogRange;
-import io.tidemark.internal.archive.format.ObjectName;
-import io.tidemark.internal.archive.format.PartitionFolder;
-import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.archive.ArchiveListing;
+import io.tidemark.internal.backup.archive.CoveringObjects;
+import io.tidemark.internal.backup.archive.format.LogRange;
+import io.tidemark.internal.backup.archive.format.ObjectName;
+import io.tidemark.internal.backup.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;

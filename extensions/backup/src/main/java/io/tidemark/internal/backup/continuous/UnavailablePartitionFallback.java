@@ -1,13 +1,13 @@
 package io.tidemark.internal.backup.continuous;
 
-import io.tidemark.internal.archive.ArchiveListing;
-import io.tidemark.internal.archive.CoveringObjects;
-import io.tidemark.internal.archive.format.ArchivedObject;
-import io.tidemark.internal.archive.format.LogRange;
-import io.tidemark.internal.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.archive.ArchiveListing;
+import io.tidemark.internal.backup.archive.CoveringObjects;
+import io.tidemark.internal.backup.archive.format.ArchivedObject;
+import io.tidemark.internal.backup.archive.format.LogRange;
+import io.tidemark.internal.backup.archive.format.PartitionFolder;
 import io.tidemark.internal.backup.restore.SelectedBackup;
-import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.metadata.MetadataImage;

@@ -3,7 +3,7 @@ package io.tidemark.internal.backup.decision;
 import static io.tidemark.internal.controller.decision.ControllerRejections.reject;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection;

@@ -1,9 +1,9 @@
 package io.tidemark.internal.backup.ownership;
 
 import io.tidemark.common.Backup;
-import io.tidemark.internal.archive.store.ObjectStoreException;
-import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.RestoreOrigin;

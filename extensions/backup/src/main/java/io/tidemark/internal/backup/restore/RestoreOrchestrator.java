@@ -2,14 +2,14 @@ package io.tidemark.internal.backup.restore;
 
 import io.tidemark.common.BackupProgress;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupResponses;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.decision.BackupChanges;
 import io.tidemark.internal.backup.ownership.ClusterLineage;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.controller.ControllerResponse;

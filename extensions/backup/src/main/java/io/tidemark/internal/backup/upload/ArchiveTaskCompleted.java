@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup.upload;
 
-import io.tidemark.internal.archive.ArchiveProgress;
-import io.tidemark.internal.archive.ArchiveTask;
+import io.tidemark.internal.backup.archive.ArchiveProgress;
+import io.tidemark.internal.backup.archive.ArchiveTask;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import org.jspecify.annotations.Nullable;
 

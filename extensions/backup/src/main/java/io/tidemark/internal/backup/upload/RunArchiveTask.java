@@ -1,6 +1,6 @@
 package io.tidemark.internal.backup.upload;
 
-import io.tidemark.internal.archive.ArchiveTask;
+import io.tidemark.internal.backup.archive.ArchiveTask;
 import io.tidemark.internal.replication.ReplicaEffect;
 
 /**

@@ -4,10 +4,10 @@ import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import io.tidemark.internal.archive.ArchiveProgress;
-import io.tidemark.internal.archive.ArchiveSettings;
-import io.tidemark.internal.archive.ArchiveTask;
-import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.backup.archive.ArchiveProgress;
+import io.tidemark.internal.backup.archive.ArchiveSettings;
+import io.tidemark.internal.backup.archive.ArchiveTask;
+import io.tidemark.internal.backup.archive.format.ObjectName;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.partition.leader.Uploads;
 import io.tidemark.internal.partition.model.ReplicaInput;

@@ -3,12 +3,12 @@ package io.tidemark.internal.backup.continuous;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Backup;
-import io.tidemark.internal.archive.MemoryStore;
-import io.tidemark.internal.archive.store.ObjectStore;
+import io.tidemark.internal.backup.archive.MemoryStore;
+import io.tidemark.internal.backup.archive.store.ObjectStore;
 import io.tidemark.internal.backup.ScriptedCluster;
-import io.tidemark.internal.catalog.BackupCatalog;
-import io.tidemark.internal.catalog.BackupExpiryConstraints;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupExpiryConstraints;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import java.time.Duration;
 import java.util.Map;
 import java.util.UUID;

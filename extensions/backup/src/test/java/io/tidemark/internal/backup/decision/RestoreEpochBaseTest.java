@@ -3,7 +3,7 @@ package io.tidemark.internal.backup.decision;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.Backup;
-import io.tidemark.internal.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.metadata.MetadataImage;

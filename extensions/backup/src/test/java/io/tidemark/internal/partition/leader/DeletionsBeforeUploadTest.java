@@ -10,7 +10,7 @@ import static io.tidemark.internal.replication.ReplicaScenario.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.internal.archive.ArchiveProgress;
+import io.tidemark.internal.backup.archive.ArchiveProgress;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;

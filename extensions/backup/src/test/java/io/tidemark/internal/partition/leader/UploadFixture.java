@@ -6,11 +6,11 @@ import static io.tidemark.internal.partition.leader.LeaderFixture.EPOCH;
 import static java.util.concurrent.TimeUnit.HOURS;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
-import io.tidemark.internal.archive.ArchiveProgress;
-import io.tidemark.internal.archive.ArchiveSettings;
-import io.tidemark.internal.archive.ArchiveTask;
-import io.tidemark.internal.archive.CoveringObjects;
-import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.backup.archive.ArchiveProgress;
+import io.tidemark.internal.backup.archive.ArchiveSettings;
+import io.tidemark.internal.backup.archive.ArchiveTask;
+import io.tidemark.internal.backup.archive.CoveringObjects;
+import io.tidemark.internal.backup.archive.format.ObjectName;
 import io.tidemark.internal.backup.upload.ArchiveTaskCompleted;
 import io.tidemark.internal.backup.upload.RunArchiveTask;
 import io.tidemark.internal.backup.upload.UploadScheduler;

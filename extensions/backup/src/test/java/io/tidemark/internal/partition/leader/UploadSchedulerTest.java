@@ -17,8 +17,8 @@ import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.internal.archive.ArchiveTask;
-import io.tidemark.internal.archive.format.ObjectName;
+import io.tidemark.internal.backup.archive.ArchiveTask;
+import io.tidemark.internal.backup.archive.format.ObjectName;
 import io.tidemark.internal.backup.upload.UploadScheduler;
 import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogEvent;

@@ -1,0 +1,15 @@
+package io.tidemark.internal.backup.catalog;
+
+/**
+ * Thrown when a backup was written by an older version of Tidemark, in a format that this version
+ * no longer reads. It lets callers tell such a backup from a corrupt one.
+ */
+final class OlderBackupFormatException extends IllegalArgumentException {
+  private static final long serialVersionUID = 1L;
+
+  OlderBackupFormatException(String difference) {
+    super(
+        "the backup has %s, from a build before the first release, so this version of Tidemark cannot read it. Restore it with the build that wrote it"
+            .formatted(difference));
+  }
+}
