@@ -1,7 +1,7 @@
 // KotlinValuesTest compiles and runs this program.
 import com.google.common.collect.*
 import com.google.protobuf.StringValue
-import io.tidemark.machine.*
+import io.tidemark.machines.*
 import io.tidemark.testkit.MachineTestKit
 import org.eclipse.collections.impl.list.mutable.FastList
 import org.eclipse.collections.impl.map.mutable.UnifiedMap

@@ -1,10 +1,10 @@
 package tickets;
 
 import akka.Done;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.Effect;
-import io.tidemark.machine.Effects;
-import io.tidemark.machine.MachineType;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.Effect;
+import io.tidemark.machines.Effects;
+import io.tidemark.machines.MachineType;
 import java.time.Duration;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;

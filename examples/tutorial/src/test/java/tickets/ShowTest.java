@@ -2,7 +2,7 @@ package tickets;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.machine.Command;
+import io.tidemark.machines.Command;
 import io.tidemark.testkit.MachineTestKit;
 import java.util.Random;
 import org.junit.jupiter.api.Test;

@@ -61,7 +61,7 @@ class ArchitectureTest {
           "internal.retry",
           "internal.time",
           "client.internal.core",
-          "machine.internal.core",
+          "machines.internal.core",
           "entities.internal.lease",
           "management.internal.status");
 

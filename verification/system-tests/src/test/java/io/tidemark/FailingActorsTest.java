@@ -17,7 +17,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.NodeFailure;
 import io.tidemark.entities.Outbox;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import io.tidemark.management.internal.LivenessCheck;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.recipes.ReplicatedMap;

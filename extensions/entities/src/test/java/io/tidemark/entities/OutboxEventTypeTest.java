@@ -29,7 +29,7 @@ class OutboxEventTypeTest {
             """
             import io.tidemark.client.ProducerSettings;
             import io.tidemark.entities.Outbox;
-            import io.tidemark.machine.*;
+            import io.tidemark.machines.*;
             import java.util.List;
             class Shop {
               record Ordered() {}

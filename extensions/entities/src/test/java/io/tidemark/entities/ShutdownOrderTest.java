@@ -22,7 +22,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import io.tidemark.recipes.FencedLock;
 import io.tidemark.recipes.Locks;
 import io.tidemark.recipes.ReplicatedMap;

@@ -58,7 +58,7 @@ public final class FencedLock {
   /**
    * Returns a stage that completes with the fencing token when this claim obtains the lock. It has
    * no timeout and keeps waiting during outages. It fails with a {@link CancellationException} as
-   * its cause if the claim ends first, and with a {@link io.tidemark.machine.MachineException} if
+   * its cause if the claim ends first, and with a {@link io.tidemark.machines.MachineException} if
    * the lock rejects the claim.
    *
    * <p>While the lock is overloaded, as described in {@link Locks}, the stage of a new claim may

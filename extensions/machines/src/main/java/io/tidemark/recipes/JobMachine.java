@@ -1,10 +1,10 @@
 package io.tidemark.recipes;
 
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.Effect;
-import io.tidemark.machine.Effects;
-import io.tidemark.machine.MachineType;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.Effect;
+import io.tidemark.machines.Effects;
+import io.tidemark.machines.MachineType;
 import java.time.Duration;
 import java.time.Instant;
 

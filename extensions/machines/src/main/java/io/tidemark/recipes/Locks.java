@@ -18,9 +18,9 @@ import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.LateShutdownTasks;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.MachineSet;
+import io.tidemark.machines.Machines;
 import io.tidemark.recipes.internal.LockMachine;
 import io.tidemark.recipes.internal.LockWaiters;
 import java.time.Duration;
@@ -54,7 +54,7 @@ import java.util.concurrent.ConcurrentHashMap;
  *
  * <p>A lock's name has 1 to 1,000 characters, and all methods throw an {@link
  * IllegalArgumentException} for other names. If a request to the cluster fails, stages fail with a
- * {@link io.tidemark.machine.MachineException}.
+ * {@link io.tidemark.machines.MachineException}.
  */
 public final class Locks implements Extension {
   static final Duration MIN_TIME_TO_LIVE = Duration.ofMillis(100);

@@ -3,9 +3,9 @@ package io.tidemark.recipes;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import akka.Done;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.ParkedWork;
-import io.tidemark.machine.ParkedWorkItem;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.ParkedWork;
+import io.tidemark.machines.ParkedWorkItem;
 import io.tidemark.recipes.JobMachine.Plan;
 import java.time.Duration;
 import java.util.List;

@@ -3,11 +3,11 @@ package io.tidemark.recipes;
 import akka.NotUsed;
 import akka.annotation.ApiMayChange;
 import akka.stream.javadsl.Source;
-import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
-import io.tidemark.machine.SchemaChange;
-import io.tidemark.machine.ValueConverter;
+import io.tidemark.machines.MachineSet;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
+import io.tidemark.machines.SchemaChange;
+import io.tidemark.machines.ValueConverter;
 import io.tidemark.recipes.internal.MapMachine;
 import io.tidemark.recipes.internal.MapMachine.Stored;
 import io.tidemark.recipes.internal.StrictJsonSerializer;
@@ -34,7 +34,7 @@ import java.util.concurrent.CompletionStage;
  * are no atomic operations on several keys.
  *
  * <p>Stages complete in Tidemark's thread pool for application code, and fail with a {@link
- * io.tidemark.machine.MachineException} if the request fails. Methods throw an {@link
+ * io.tidemark.machines.MachineException} if the request fails. Methods throw an {@link
  * IllegalArgumentException} if a key does not have 1 to 1,000 characters or a value cannot be
  * serialized. If a stored value cannot be deserialized, the stage or stream fails with an {@code
  * IllegalArgumentException}.

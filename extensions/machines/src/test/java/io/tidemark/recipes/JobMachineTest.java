@@ -3,7 +3,7 @@ package io.tidemark.recipes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.machine.internal.core.state.Leaders;
+import io.tidemark.machines.internal.core.state.Leaders;
 import org.junit.jupiter.api.Test;
 
 class JobMachineTest {

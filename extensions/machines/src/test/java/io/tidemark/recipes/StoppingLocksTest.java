@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ExecutionException;

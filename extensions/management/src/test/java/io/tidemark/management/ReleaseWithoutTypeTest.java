@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;

@@ -1,7 +1,7 @@
 package io.tidemark.scaladsl
 
 import akka.annotation.ApiMayChange
-import io.tidemark.machine
+import io.tidemark.machines
 import io.tidemark.scaladsl.internal.ScalaTypes
 import java.util.concurrent.{CompletableFuture, CompletionStage}
 import scala.concurrent.{ExecutionContext, Future}
@@ -10,7 +10,7 @@ import scala.reflect.ClassTag
 
 /**
  * The functions that run a state machine type's external calls (side effects), each at least once.
- * This class is immutable. See `io.tidemark.machine.ExternalCalls` for the full contract.
+ * This class is immutable. See `io.tidemark.machines.ExternalCalls` for the full contract.
  *
  * {{{
  * machines.init(Order, ExternalCalls.on[Charge](payments.charge).on[Annul](payments.annul, RetryPolicy.defaults.withConcurrency(8)))

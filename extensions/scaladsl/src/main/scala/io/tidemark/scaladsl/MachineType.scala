@@ -1,7 +1,7 @@
 package io.tidemark.scaladsl
 
 import akka.annotation.ApiMayChange
-import io.tidemark.machine
+import io.tidemark.machines
 import io.tidemark.scaladsl.internal.ScalaTypes
 import scala.concurrent.duration.FiniteDuration
 import scala.language.implicitConversions
@@ -10,7 +10,7 @@ import scala.reflect.ClassTag
 /**
  * Defines a type of replicated state machine with events `E` and state `S`. This class is immutable,
  * so adding a handler or a setting returns a copy. A handler for a sealed trait receives all of the
- * trait's cases. See `io.tidemark.machine.MachineType` for the full contract.
+ * trait's cases. See `io.tidemark.machines.MachineType` for the full contract.
  *
  * {{{
  * MachineType[Added, Long]("counter", 0)

@@ -5,7 +5,7 @@ import akka.{Done, NotUsed}
 import akka.actor.ClassicActorSystemProvider
 import akka.stream.scaladsl.{Flow, Source}
 import io.tidemark.client.ConsumerRecord
-import io.tidemark.machine
+import io.tidemark.machines
 import io.tidemark.scaladsl.internal.Conversions._
 import java.nio.ByteBuffer
 import scala.concurrent.Future
@@ -15,7 +15,7 @@ import scala.jdk.OptionConverters._
 
 /**
  * The entry point for starting and calling replicated state machines. See
- * `io.tidemark.machine.Machines` for the full contract.
+ * `io.tidemark.machines.Machines` for the full contract.
  */
 final class Machines private (val asJava: machine.Machines) {
 
@@ -51,7 +51,7 @@ object Machines {
 
 /**
  * Administers the timers of one state machine type whose commands have failed. See
- * `io.tidemark.machine.ParkedWork` for the full contract.
+ * `io.tidemark.machines.ParkedWork` for the full contract.
  */
 final class ParkedWork private[scaladsl] (val asJava: machine.ParkedWork) {
 
@@ -70,7 +70,7 @@ final class ParkedWork private[scaladsl] (val asJava: machine.ParkedWork) {
 }
 
 /**
- * Gives access to all state machines of one type. See `io.tidemark.machine.MachineSet` for the full
+ * Gives access to all state machines of one type. See `io.tidemark.machines.MachineSet` for the full
  * contract.
  */
 final class MachineSet[E, S] private[scaladsl] (val asJava: machine.MachineSet[E, S]) {
@@ -99,7 +99,7 @@ final class MachineSet[E, S] private[scaladsl] (val asJava: machine.MachineSet[E
 
 /**
  * Sends commands and queries to one state machine, on whichever node it runs. Failed requests are
- * reported as `MachineException`. See `io.tidemark.machine.MachineRef` for the full contract.
+ * reported as `MachineException`. See `io.tidemark.machines.MachineRef` for the full contract.
  */
 final class MachineRef[S] private[scaladsl] (val asJava: machine.MachineRef[S]) {
 

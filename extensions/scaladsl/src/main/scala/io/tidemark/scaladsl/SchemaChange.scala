@@ -1,12 +1,12 @@
 package io.tidemark.scaladsl
 
-import io.tidemark.machine
+import io.tidemark.machines
 import scala.reflect.ClassTag
 
 /**
  * Describes how the classes of a state machine or a replicated map differ from those of the previous
  * version, so that stored data stays readable. This class is immutable.
- * `io.tidemark.machine.SchemaChange` describes each step.
+ * `io.tidemark.machines.SchemaChange` describes each step.
  *
  * {{{
  * SchemaChange.toVersion(2).renameField[Paid]("amount", "cents").addField[Account]("points", 0L)

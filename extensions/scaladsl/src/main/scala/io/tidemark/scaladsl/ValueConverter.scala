@@ -1,11 +1,11 @@
 package io.tidemark.scaladsl
 
-import io.tidemark.machine
+import io.tidemark.machines
 import scala.reflect.ClassTag
 
 /**
  * Stores a class that Tidemark cannot serialize itself as a value of another class. See
- * `io.tidemark.machine.ValueConverter` for the full contract.
+ * `io.tidemark.machines.ValueConverter` for the full contract.
  *
  * {{{
  * machineType.withConverter(ValueConverter[Regex, String](_.regex, _.r))

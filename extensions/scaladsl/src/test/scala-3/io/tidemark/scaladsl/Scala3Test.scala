@@ -1,7 +1,7 @@
 package io.tidemark.scaladsl
 
-import io.tidemark.machine.internal.codec.schema.StructuralEquality
-import io.tidemark.machine.internal.{MachineTypeAccess, CodecContext}
+import io.tidemark.machines.internal.codec.schema.StructuralEquality
+import io.tidemark.machines.internal.{MachineTypeAccess, CodecContext}
 import io.tidemark.testkit.MachineTestKit
 import java.nio.charset.StandardCharsets.UTF_8
 import org.junit.jupiter.api.Assertions.*
@@ -49,7 +49,7 @@ class Scala3Test:
       UTF_8.decode(stored.bytes.duplicate).toString)
 
   @Test def the_reply_type_of_a_command_is_resolved_through_an_intermediate_trait(): Unit =
-    val reply = io.tidemark.machine.internal.codec.schema.TypeIntrospection.replyTypeOf(classOf[Take], classOf[Command[?, ?]])
+    val reply = io.tidemark.machines.internal.codec.schema.TypeIntrospection.replyTypeOf(classOf[Take], classOf[Command[?, ?]])
 
     assertEquals("scala.Option<java.lang.Long>", reply.toCanonical)
 

@@ -1,8 +1,8 @@
 package io.tidemark.scaladsl
 
-import io.tidemark.machine.internal.core.model.UnreadablePayloadException
-import io.tidemark.machine.internal.{MachineTypeAccess, CodecContext, MachineTypeLogic}
-import io.tidemark.machine.internal.reflect.StateFingerprint
+import io.tidemark.machines.internal.core.model.UnreadablePayloadException
+import io.tidemark.machines.internal.{MachineTypeAccess, CodecContext, MachineTypeLogic}
+import io.tidemark.machines.internal.reflect.StateFingerprint
 import org.junit.jupiter.api.Assertions._
 import org.junit.jupiter.api.Test
 import scala.collection.immutable._

@@ -2,8 +2,8 @@ package io.tidemark.testkit;
 
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.javadsl.Adapter;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.Query;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.Query;
 import io.tidemark.testkit.internal.simulation.MachineSimulationRunner;
 import io.tidemark.testkit.internal.simulation.MachineSpec;
 import java.util.Objects;

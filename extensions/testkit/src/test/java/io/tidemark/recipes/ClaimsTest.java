@@ -11,7 +11,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.coordination.lease.javadsl.LeaseProvider;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.supervision.BackgroundFailures;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import io.tidemark.recipes.internal.LockMachine;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;

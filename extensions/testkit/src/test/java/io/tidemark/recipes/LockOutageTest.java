@@ -3,7 +3,7 @@ package io.tidemark.recipes;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.concurrent.ExecutionException;

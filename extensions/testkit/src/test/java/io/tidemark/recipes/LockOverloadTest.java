@@ -3,7 +3,7 @@ package io.tidemark.recipes;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidemark.machine.Command;
+import io.tidemark.machines.Command;
 import io.tidemark.recipes.internal.LockClaim;
 import io.tidemark.recipes.internal.LockClaim.Phase;
 import io.tidemark.recipes.internal.LockMachine;

@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.protocol.OperationKind;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.internal.CodecContext;
-import io.tidemark.machine.internal.MachineTypeAccess;
-import io.tidemark.machine.internal.MachineTypeLogic;
-import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.internal.CodecContext;
+import io.tidemark.machines.internal.MachineTypeAccess;
+import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.recipes.internal.LockClaim;
 import io.tidemark.recipes.internal.LockClaim.Phase;
 import io.tidemark.recipes.internal.LockMachine;

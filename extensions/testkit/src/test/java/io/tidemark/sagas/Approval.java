@@ -1,11 +1,11 @@
 package io.tidemark.sagas;
 
 import akka.Done;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.Effect;
-import io.tidemark.machine.Effects;
-import io.tidemark.machine.ExternalCall;
-import io.tidemark.machine.MachineType;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.Effect;
+import io.tidemark.machines.Effects;
+import io.tidemark.machines.ExternalCall;
+import io.tidemark.machines.MachineType;
 import java.time.Instant;
 
 /** A request that expires unless a person decides it before a deadline. */

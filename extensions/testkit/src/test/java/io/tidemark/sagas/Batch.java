@@ -1,12 +1,12 @@
 package io.tidemark.sagas;
 
 import akka.Done;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.Effect;
-import io.tidemark.machine.Effects;
-import io.tidemark.machine.ExternalCall;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.RequestFailure;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.Effect;
+import io.tidemark.machines.Effects;
+import io.tidemark.machines.ExternalCall;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.RequestFailure;
 
 /** Processes any number of items, of which a limited number are pending at a time. */
 record Batch(int items, int succeeded, int failed) {

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.Done;
-import io.tidemark.machine.ExternalCalls;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.RetryPolicy;
+import io.tidemark.machines.ExternalCalls;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.RetryPolicy;
 import io.tidemark.testkit.MachineTestKit;
 import java.io.IOException;
 import java.time.Duration;

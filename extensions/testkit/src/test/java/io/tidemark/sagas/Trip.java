@@ -1,13 +1,13 @@
 package io.tidemark.sagas;
 
 import akka.Done;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.Effect;
-import io.tidemark.machine.Effects;
-import io.tidemark.machine.ExternalCall;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Query;
-import io.tidemark.machine.RequestFailure;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.Effect;
+import io.tidemark.machines.Effects;
+import io.tidemark.machines.ExternalCall;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Query;
+import io.tidemark.machines.RequestFailure;
 
 /** A saga that books a flight, a car and a hotel, or else cancels the bookings in reverse order. */
 record Trip(String customer, Status status) {

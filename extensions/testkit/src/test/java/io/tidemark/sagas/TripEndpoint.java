@@ -2,8 +2,8 @@ package io.tidemark.sagas;
 
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.MachineSet;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.MachineSet;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 

@@ -5,8 +5,8 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.Done;
-import io.tidemark.machine.ExternalCalls;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.ExternalCalls;
+import io.tidemark.machines.Machines;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

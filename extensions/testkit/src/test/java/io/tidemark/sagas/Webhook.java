@@ -1,14 +1,14 @@
 package io.tidemark.sagas;
 
 import akka.Done;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.Effect;
-import io.tidemark.machine.Effects;
-import io.tidemark.machine.ExternalCall;
-import io.tidemark.machine.ExternalCalls;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.RequestFailure;
-import io.tidemark.machine.RetryPolicy;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.Effect;
+import io.tidemark.machines.Effects;
+import io.tidemark.machines.ExternalCall;
+import io.tidemark.machines.ExternalCalls;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.RequestFailure;
+import io.tidemark.machines.RetryPolicy;
 import java.net.MalformedURLException;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;

@@ -14,7 +14,7 @@ import io.tidemark.cluster.internal.node.NodeReadiness;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.machine.MachineRef;
+import io.tidemark.machines.MachineRef;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;

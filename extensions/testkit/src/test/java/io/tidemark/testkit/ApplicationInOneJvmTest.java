@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertSame;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.machine.MachineRef;
+import io.tidemark.machines.MachineRef;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;

@@ -4,11 +4,11 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
-import io.tidemark.machine.Query;
-import io.tidemark.machine.SchemaChange;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
+import io.tidemark.machines.Query;
+import io.tidemark.machines.SchemaChange;
 import java.time.Duration;
 import java.util.List;
 

@@ -6,12 +6,12 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
-import io.tidemark.machine.Query;
-import io.tidemark.machine.SchemaChange;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineSet;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
+import io.tidemark.machines.Query;
+import io.tidemark.machines.SchemaChange;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;
 import java.math.BigDecimal;

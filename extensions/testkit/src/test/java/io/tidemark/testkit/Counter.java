@@ -9,10 +9,10 @@ import com.sun.net.httpserver.HttpServer;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 

@@ -4,11 +4,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidemark.machine.Command;
-import io.tidemark.machine.ExternalCall;
-import io.tidemark.machine.ExternalCalls;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.RetryPolicy;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.ExternalCall;
+import io.tidemark.machines.ExternalCalls;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.RetryPolicy;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;

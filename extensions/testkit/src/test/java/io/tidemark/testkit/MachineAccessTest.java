@@ -10,12 +10,12 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 
 import io.tidemark.common.Acl;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineException;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
-import io.tidemark.machine.Query;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineException;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
+import io.tidemark.machines.Query;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;

@@ -3,9 +3,9 @@ package io.tidemark.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.machine.MachineException;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.MachineException;
+import io.tidemark.machines.Machines;
 import io.tidemark.recipes.ReplicatedMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;

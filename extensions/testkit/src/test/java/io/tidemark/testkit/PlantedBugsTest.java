@@ -3,11 +3,11 @@ package io.tidemark.testkit;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.machine.Command;
-import io.tidemark.machine.CommandHandler;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Query;
-import io.tidemark.machine.SchemaChange;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.CommandHandler;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Query;
+import io.tidemark.machines.SchemaChange;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;

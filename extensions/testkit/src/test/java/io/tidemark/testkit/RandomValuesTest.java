@@ -4,11 +4,11 @@ import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
-import io.tidemark.machine.Query;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineSet;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
+import io.tidemark.machines.Query;
 import java.io.IOException;
 import java.lang.reflect.RecordComponent;
 import java.net.URL;
@@ -40,7 +40,7 @@ class RandomValuesTest {
 
   private static final String APP =
       """
-      import io.tidemark.machine.*; import java.math.*; import java.time.*; import java.util.*;
+      import io.tidemark.machines.*; import java.math.*; import java.time.*; import java.util.*;
       import org.pcollections.*;
       public class App {
         static <K, V> Map<K, V> zip(List<K> keys, List<V> values) {

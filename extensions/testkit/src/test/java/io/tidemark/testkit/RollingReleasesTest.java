@@ -4,9 +4,9 @@ import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.MachineSet;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
 import io.tidemark.testkit.Bank.One;
 import io.tidemark.testkit.Bank.Three;
 import io.tidemark.testkit.Bank.Two;

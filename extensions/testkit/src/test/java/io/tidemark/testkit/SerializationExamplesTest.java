@@ -4,9 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.ValueConverter;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.ValueConverter;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;

@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.machine.Command;
-import io.tidemark.machine.ExternalCall;
-import io.tidemark.machine.ExternalCalls;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.RetryPolicy;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.ExternalCall;
+import io.tidemark.machines.ExternalCalls;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.RetryPolicy;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;

@@ -3,11 +3,11 @@ package io.tidemark.testkit;
 import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
-import io.tidemark.machine.Query;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineSet;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
+import io.tidemark.machines.Query;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.time.Duration;
 import java.util.List;

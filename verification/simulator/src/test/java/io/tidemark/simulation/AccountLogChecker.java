@@ -6,11 +6,11 @@ import static io.tidemark.simulation.engine.ClusterInvariant.MESSAGES_ARE_NOT_LO
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
-import io.tidemark.machine.internal.core.lists.ListRecord;
-import io.tidemark.machine.internal.core.messaging.SimMachines;
-import io.tidemark.machine.internal.core.model.MachineRecords;
-import io.tidemark.machine.internal.core.model.MessageEnvelope;
-import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machines.internal.core.lists.ListRecord;
+import io.tidemark.machines.internal.core.messaging.SimMachines;
+import io.tidemark.machines.internal.core.model.MachineRecords;
+import io.tidemark.machines.internal.core.model.MessageEnvelope;
+import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.AccountPosting;
 import java.util.ArrayList;

@@ -2,12 +2,12 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
-import io.tidemark.machine.internal.core.call.ExternalCallProgress;
-import io.tidemark.machine.internal.core.model.MachineLogic;
-import io.tidemark.machine.internal.core.model.MachineSettings;
-import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
+import io.tidemark.machines.internal.core.call.ExternalCallPolicy;
+import io.tidemark.machines.internal.core.call.ExternalCallProgress;
+import io.tidemark.machines.internal.core.model.MachineLogic;
+import io.tidemark.machines.internal.core.model.MachineSettings;
+import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.core.model.UnreadablePayloadException;
 import io.tidemark.simulation.model.AccountPosting;
 import io.tidemark.simulation.model.AccountPosting.Verb;
 import io.tidemark.simulation.model.CommandRecordingMachine;

@@ -3,11 +3,11 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.engine.ClusterInvariant.EXTERNAL_CALLS_HAVE_ONE_OUTCOME;
 
 import io.tidemark.internal.record.Record;
-import io.tidemark.machine.internal.core.call.ExternalCallEnding;
-import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
-import io.tidemark.machine.internal.core.model.ExternalCallRecords;
-import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
-import io.tidemark.machine.internal.core.model.TimerRecord;
+import io.tidemark.machines.internal.core.call.ExternalCallEnding;
+import io.tidemark.machines.internal.core.messaging.SimMachines.Work;
+import io.tidemark.machines.internal.core.model.ExternalCallRecords;
+import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
+import io.tidemark.machines.internal.core.model.TimerRecord;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.AccountPosting;

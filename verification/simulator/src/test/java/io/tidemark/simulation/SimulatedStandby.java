@@ -10,8 +10,8 @@ import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.Standby;
 import io.tidemark.internal.standby.StandbyStatus;
 import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
-import io.tidemark.machine.internal.core.MachineHost;
-import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machines.internal.core.MachineHost;
+import io.tidemark.machines.internal.core.MachinesStatus;
 import java.util.UUID;
 
 /**

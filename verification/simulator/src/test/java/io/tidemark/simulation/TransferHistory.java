@@ -5,12 +5,12 @@ import static io.tidemark.simulation.engine.ClusterInvariant.MESSAGES_RUN_ONCE_I
 
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.record.Record;
-import io.tidemark.machine.internal.core.messaging.ParkedMessages;
-import io.tidemark.machine.internal.core.messaging.SimMachines;
-import io.tidemark.machine.internal.core.messaging.SimMachines.Work;
-import io.tidemark.machine.internal.core.model.ExternalCallRecords;
-import io.tidemark.machine.internal.core.model.MachineCall;
-import io.tidemark.machine.internal.core.model.MessageEnvelope;
+import io.tidemark.machines.internal.core.messaging.ParkedMessages;
+import io.tidemark.machines.internal.core.messaging.SimMachines;
+import io.tidemark.machines.internal.core.messaging.SimMachines.Work;
+import io.tidemark.machines.internal.core.model.ExternalCallRecords;
+import io.tidemark.machines.internal.core.model.MachineCall;
+import io.tidemark.machines.internal.core.model.MessageEnvelope;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.model.AccountPosting;

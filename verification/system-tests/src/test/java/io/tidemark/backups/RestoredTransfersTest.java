@@ -12,7 +12,7 @@ import io.tidemark.client.RestoreOptions;
 import io.tidemark.common.Backup;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.ForkedJava;
 import io.tidemark.processes.Polling;

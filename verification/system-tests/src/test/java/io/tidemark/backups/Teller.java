@@ -5,7 +5,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TransactionResult;
-import io.tidemark.machine.MachineRef;
+import io.tidemark.machines.MachineRef;
 import io.tidemark.serialization.Serializer;
 import java.util.concurrent.FutureTask;
 

@@ -8,7 +8,7 @@ import akka.persistence.typed.PersistenceId;
 import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
-import io.tidemark.machine.Effect;
+import io.tidemark.machines.Effect;
 import io.tidemark.testkit.TidemarkTestKit;
 import io.tidemark.testkit.internal.nodes.ConditionPoller;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;

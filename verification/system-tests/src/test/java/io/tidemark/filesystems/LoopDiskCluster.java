@@ -4,7 +4,7 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.classic.spi.ThrowableProxyUtil;
 import ch.qos.logback.core.AppenderBase;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import io.tidemark.testkit.TidemarkTestKit;
 import io.tidemark.testkit.internal.nodes.ConditionPoller;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package io.tidemark.filesystems;
 
 import akka.actor.typed.ActorSystem;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
-import io.tidemark.machine.Query;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
+import io.tidemark.machines.Query;
 import io.tidemark.testkit.TidemarkTestKit;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.util.concurrent.CompletionStage;

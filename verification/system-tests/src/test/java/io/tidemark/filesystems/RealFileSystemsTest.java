@@ -6,10 +6,10 @@ import static io.tidemark.filesystems.LoopDisk.Type.EXT4_WRITEBACK;
 import static io.tidemark.filesystems.LoopDisk.Type.XFS;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
 import io.tidemark.processes.ShellScript;
 import io.tidemark.testkit.internal.nodes.ConditionPoller;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;

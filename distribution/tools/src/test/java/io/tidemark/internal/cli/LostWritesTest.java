@@ -15,7 +15,7 @@ import io.tidemark.client.Table;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.recipes.FencedLock;
 import io.tidemark.recipes.Locks;

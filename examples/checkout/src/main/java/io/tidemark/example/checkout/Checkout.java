@@ -5,8 +5,8 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.entities.Outbox;
-import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.MachineSet;
+import io.tidemark.machines.Machines;
 import io.tidemark.serialization.Serializer;
 import java.util.List;
 

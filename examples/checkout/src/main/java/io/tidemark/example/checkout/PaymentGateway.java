@@ -1,7 +1,7 @@
 package io.tidemark.example.checkout;
 
 import akka.Done;
-import io.tidemark.machine.ExternalCall;
+import io.tidemark.machines.ExternalCall;
 import java.util.concurrent.CompletionStage;
 
 /**

@@ -1,11 +1,11 @@
 package io.tidemark.example.checkout;
 
 import akka.Done;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.Effect;
-import io.tidemark.machine.Effects;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Query;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.Effect;
+import io.tidemark.machines.Effects;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Query;
 
 /** A state machine that counts the available items of one article, and refuses to oversell. */
 record Stock(int available) {

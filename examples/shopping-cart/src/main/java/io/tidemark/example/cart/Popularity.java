@@ -1,11 +1,11 @@
 package io.tidemark.example.cart;
 
 import akka.Done;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.Effect;
-import io.tidemark.machine.Effects;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Query;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.Effect;
+import io.tidemark.machines.Effects;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Query;
 
 /** The read model: a state machine for each item, which sums the item's quantity over all carts. */
 record Popularity(long quantity) {

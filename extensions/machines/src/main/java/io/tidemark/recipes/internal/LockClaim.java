@@ -4,7 +4,7 @@ import static io.tidemark.internal.time.Deadlines.NEVER;
 import static io.tidemark.recipes.internal.LockMachine.NO_TOKEN;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import io.tidemark.machine.Command;
+import io.tidemark.machines.Command;
 import io.tidemark.recipes.internal.LockMachine.Acquire;
 import java.util.Optional;
 

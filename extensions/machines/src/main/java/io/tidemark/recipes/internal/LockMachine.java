@@ -2,11 +2,11 @@ package io.tidemark.recipes.internal;
 
 import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.CapacityLimited;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.Effect;
-import io.tidemark.machine.Effects;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Query;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.Effect;
+import io.tidemark.machines.Effects;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Query;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;

@@ -4,7 +4,7 @@ import akka.actor.typed.ActorSystem;
 import akka.stream.KillSwitches;
 import akka.stream.SharedKillSwitch;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.machine.MachineRef;
+import io.tidemark.machines.MachineRef;
 import java.util.HashMap;
 import java.util.Map;
 

@@ -2,14 +2,14 @@ package io.tidemark.recipes.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.machine.SchemaChange;
-import io.tidemark.machine.ValueConverter;
-import io.tidemark.machine.internal.SchemaChangeAccess;
-import io.tidemark.machine.internal.codec.AkkaSerializerBindings;
-import io.tidemark.machine.internal.codec.ValueCodec;
-import io.tidemark.machine.internal.codec.schema.SchemaChangeStep;
-import io.tidemark.machine.internal.codec.schema.SchemaHistory;
-import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machines.SchemaChange;
+import io.tidemark.machines.ValueConverter;
+import io.tidemark.machines.internal.SchemaChangeAccess;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
+import io.tidemark.machines.internal.codec.ValueCodec;
+import io.tidemark.machines.internal.codec.schema.SchemaChangeStep;
+import io.tidemark.machines.internal.codec.schema.SchemaHistory;
+import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;

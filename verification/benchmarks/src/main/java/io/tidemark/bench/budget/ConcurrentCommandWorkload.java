@@ -3,8 +3,8 @@ package io.tidemark.bench.budget;
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import io.tidemark.internal.cli.local.ProcessCluster;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.MachineSet;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.MachineSet;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicReference;

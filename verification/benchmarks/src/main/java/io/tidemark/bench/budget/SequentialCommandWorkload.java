@@ -7,11 +7,11 @@ import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import akka.actor.typed.javadsl.Adapter;
 import io.tidemark.internal.cli.local.ProcessCluster;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.MachineSet;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
 
 /**
  * The workload {@code command} of the performance regression check {@code bench budget}, which

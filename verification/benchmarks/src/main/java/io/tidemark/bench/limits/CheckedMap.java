@@ -1,8 +1,8 @@
 package io.tidemark.bench.limits;
 
 import io.tidemark.bench.harness.BenchCluster;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
 import io.tidemark.recipes.ReplicatedMap;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;

@@ -1,7 +1,7 @@
 package io.tidemark.bench.limits;
 
 import io.tidemark.bench.harness.BenchCluster;
-import io.tidemark.machine.MachineException;
+import io.tidemark.machines.MachineException;
 import java.util.Random;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;

@@ -1,6 +1,6 @@
 package io.tidemark.bench.limits;
 
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import io.tidemark.recipes.ReplicatedMap;
 import java.nio.ByteBuffer;
 import java.util.List;

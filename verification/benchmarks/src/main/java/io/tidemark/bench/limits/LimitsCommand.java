@@ -6,7 +6,7 @@ import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.JvmCounters;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.bench.machines.WalletsExtension;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;

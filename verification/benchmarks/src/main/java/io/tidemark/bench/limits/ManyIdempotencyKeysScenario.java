@@ -1,8 +1,8 @@
 package io.tidemark.bench.limits;
 
 import io.tidemark.bench.machines.BenchMachinesExtension;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.Machines;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;

@@ -2,7 +2,7 @@ package io.tidemark.bench.limits;
 
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.local.ProcessCluster;
-import io.tidemark.machine.MachineException;
+import io.tidemark.machines.MachineException;
 import java.util.Queue;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;

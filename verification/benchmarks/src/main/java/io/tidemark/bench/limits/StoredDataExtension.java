@@ -9,7 +9,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import akka.pattern.Patterns;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 

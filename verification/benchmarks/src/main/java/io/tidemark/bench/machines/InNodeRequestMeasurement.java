@@ -8,7 +8,7 @@ import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.ResourceUsage;
 import io.tidemark.bench.harness.ResourceUsageDelta;
 import io.tidemark.bench.harness.RunResults;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import org.HdrHistogram.Histogram;

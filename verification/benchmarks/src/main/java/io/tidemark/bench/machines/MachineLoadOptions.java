@@ -4,7 +4,7 @@ import io.tidemark.bench.callers.CallerLoad;
 import io.tidemark.bench.harness.BenchCluster;
 import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.DurationOptions;
-import io.tidemark.machine.MachineType;
+import io.tidemark.machines.MachineType;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;

@@ -4,9 +4,9 @@ import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import io.tidemark.bench.harness.AckRecorder;
 import io.tidemark.bench.harness.RunResults;
-import io.tidemark.machine.MachineRef;
-import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.MachineRef;
+import io.tidemark.machines.MachineSet;
+import io.tidemark.machines.Machines;
 import io.tidemark.recipes.ReplicatedMap;
 import java.nio.ByteBuffer;
 import java.util.List;

@@ -12,7 +12,7 @@ import io.tidemark.bench.harness.LeaderPlacement;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RepeatedMeasurement;
 import io.tidemark.bench.harness.RunResults;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Machines;
 import io.tidemark.recipes.ReplicatedMap;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;

@@ -5,7 +5,7 @@ import static io.tidemark.internal.cli.local.BlockingRequests.await;
 import io.tidemark.bench.harness.AckRecorder;
 import io.tidemark.bench.workload.SendSchedule;
 import io.tidemark.internal.dispatch.FailureCauses;
-import io.tidemark.machine.MachineException;
+import io.tidemark.machines.MachineException;
 import java.time.Duration;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.Semaphore;

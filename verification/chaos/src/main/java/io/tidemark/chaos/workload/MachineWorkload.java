@@ -3,7 +3,7 @@ package io.tidemark.chaos.workload;
 import io.tidemark.bench.machines.BenchMachinesExtension;
 import io.tidemark.bench.machines.LinearizabilityLoad;
 import io.tidemark.internal.cli.local.ProcessCluster;
-import io.tidemark.machine.MachineException;
+import io.tidemark.machines.MachineException;
 
 /**
  * The chaos test's workload for replicated state machines. Several clients use the replicated map

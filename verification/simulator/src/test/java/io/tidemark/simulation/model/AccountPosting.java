@@ -1,7 +1,7 @@
 package io.tidemark.simulation.model;
 
-import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.ResultCommand;
+import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.core.model.ResultCommand;
 
 /**
  * One operation on the simulator's bank accounts ({@code AccountMachine}), such as a payment or its

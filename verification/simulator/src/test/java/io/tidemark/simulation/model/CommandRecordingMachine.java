@@ -1,9 +1,9 @@
 package io.tidemark.simulation.model;
 
-import io.tidemark.machine.internal.core.model.MachineLogic;
-import io.tidemark.machine.internal.core.model.MachineSettings;
-import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
+import io.tidemark.machines.internal.core.model.MachineLogic;
+import io.tidemark.machines.internal.core.model.MachineSettings;
+import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.core.model.UnreadablePayloadException;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 

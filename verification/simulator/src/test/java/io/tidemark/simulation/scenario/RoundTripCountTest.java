@@ -13,7 +13,7 @@ import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
-import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.simulation.ClientSessionTimer;
 import io.tidemark.simulation.MachineChecker;
 import io.tidemark.simulation.SimulatedNode;

@@ -16,7 +16,7 @@ import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
-import io.tidemark.machine.internal.core.messaging.SimMachines;
+import io.tidemark.machines.internal.core.messaging.SimMachines;
 import io.tidemark.simulation.AccountLogChecker;
 import io.tidemark.simulation.AccountMachine;
 import io.tidemark.simulation.BackupChecker;

@@ -1,10 +1,10 @@
 package io.tidemark.internal.cli;
 
-import io.tidemark.machine.Command;
-import io.tidemark.machine.ExternalCall;
-import io.tidemark.machine.ExternalCalls;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.ExternalCall;
+import io.tidemark.machines.ExternalCalls;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
 import java.net.ConnectException;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.cli.admin;
 
 import io.tidemark.internal.text.EscapingPrinter;
-import io.tidemark.machine.internal.core.ParkedWorkPage;
-import io.tidemark.machine.internal.core.model.MachineView;
+import io.tidemark.machines.internal.core.ParkedWorkPage;
+import io.tidemark.machines.internal.core.model.MachineView;
 import java.time.Instant;
 
 /**

@@ -8,11 +8,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.http.javadsl.Http;
 import io.tidemark.internal.cli.Main;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.MachineSet;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.Machines;
-import io.tidemark.machine.Query;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineSet;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.Machines;
+import io.tidemark.machines.Query;
 import io.tidemark.management.TidemarkDashboard;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.ByteArrayOutputStream;

@@ -8,7 +8,7 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ReservedResources;
-import io.tidemark.machine.internal.core.model.MachineCall;
+import io.tidemark.machines.internal.core.model.MachineCall;
 import java.util.Map;
 
 /**

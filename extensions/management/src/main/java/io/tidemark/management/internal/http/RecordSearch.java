@@ -15,7 +15,7 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.partition.actor.LogAccess;
-import io.tidemark.machine.internal.core.model.StoredValueFormatter;
+import io.tidemark.machines.internal.core.model.StoredValueFormatter;
 import java.nio.ByteBuffer;
 import java.time.DateTimeException;
 import java.time.Duration;

@@ -4,7 +4,7 @@ import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machines.internal.core.MachinesStatus;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.management.internal.status.MachineReplicaReport;
 import io.tidemark.management.internal.status.NodeReport;

@@ -1,7 +1,7 @@
 package io.tidemark.management.internal.status;
 
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machines.internal.core.MachinesStatus;
 
 /**
  * The part of a node's status report that describes its replica of one partition of a state machine

@@ -3,7 +3,7 @@ package io.tidemark.management.internal.status;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.machine.internal.core.MachinesStatus;
+import io.tidemark.machines.internal.core.MachinesStatus;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;

@@ -2,8 +2,8 @@ package io.tidemark.testkit.internal.samples;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.ResultCommand;
+import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.core.model.ResultCommand;
 import io.tidemark.testkit.internal.samples.SampleRecorder.Sample;
 import java.io.IOException;
 import java.io.UncheckedIOException;

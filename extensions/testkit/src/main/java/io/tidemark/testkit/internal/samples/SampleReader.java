@@ -1,8 +1,8 @@
 package io.tidemark.testkit.internal.samples;
 
-import io.tidemark.machine.internal.MachineTypeLogic;
-import io.tidemark.machine.internal.codec.schema.StructuralEquality;
-import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.schema.StructuralEquality;
+import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.testkit.internal.samples.SampleRecorder.Sample;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;

@@ -1,10 +1,10 @@
 package io.tidemark.testkit.internal.samples;
 
-import io.tidemark.machine.internal.MachineTypeLogic;
-import io.tidemark.machine.internal.codec.schema.ScalarFormat;
-import io.tidemark.machine.internal.core.model.MachineLogic.Decision;
-import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.ResultCommand;
+import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.schema.ScalarFormat;
+import io.tidemark.machines.internal.core.model.MachineLogic.Decision;
+import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.core.model.ResultCommand;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;

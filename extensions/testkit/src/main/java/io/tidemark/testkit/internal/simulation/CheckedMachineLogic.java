@@ -1,15 +1,15 @@
 package io.tidemark.testkit.internal.simulation;
 
-import io.tidemark.machine.internal.core.call.ExternalCallPolicy;
-import io.tidemark.machine.internal.core.call.ExternalCallProgress;
-import io.tidemark.machine.internal.core.model.MachineLogic;
-import io.tidemark.machine.internal.core.model.MachineLogic.CallClass;
-import io.tidemark.machine.internal.core.model.MachineLogic.Context;
-import io.tidemark.machine.internal.core.model.MachineLogic.Decision;
-import io.tidemark.machine.internal.core.model.MachineLogic.ExternalCallAction;
-import io.tidemark.machine.internal.core.model.MachineSettings;
-import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.reflect.ValueConverters;
+import io.tidemark.machines.internal.core.call.ExternalCallPolicy;
+import io.tidemark.machines.internal.core.call.ExternalCallProgress;
+import io.tidemark.machines.internal.core.model.MachineLogic;
+import io.tidemark.machines.internal.core.model.MachineLogic.CallClass;
+import io.tidemark.machines.internal.core.model.MachineLogic.Context;
+import io.tidemark.machines.internal.core.model.MachineLogic.Decision;
+import io.tidemark.machines.internal.core.model.MachineLogic.ExternalCallAction;
+import io.tidemark.machines.internal.core.model.MachineSettings;
+import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;

@@ -1,11 +1,11 @@
 package io.tidemark.testkit.internal.simulation;
 
-import io.tidemark.machine.ExternalCalls;
-import io.tidemark.machine.internal.MachineTypeLogic;
-import io.tidemark.machine.internal.core.call.ExternalCallProgress;
-import io.tidemark.machine.internal.core.model.MachineLogic;
-import io.tidemark.machine.internal.core.model.MachineLogic.ExternalCallAction;
-import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machines.ExternalCalls;
+import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.core.call.ExternalCallProgress;
+import io.tidemark.machines.internal.core.model.MachineLogic;
+import io.tidemark.machines.internal.core.model.MachineLogic.ExternalCallAction;
+import io.tidemark.machines.internal.core.model.Payload;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -1,13 +1,13 @@
 package io.tidemark.testkit.internal.simulation;
 
-import io.tidemark.machine.Command;
-import io.tidemark.machine.internal.MachineTypeLogic;
-import io.tidemark.machine.internal.core.model.MachineLogic;
-import io.tidemark.machine.internal.core.model.MachineLogic.Context;
-import io.tidemark.machine.internal.core.model.MachineLogic.Decision;
-import io.tidemark.machine.internal.core.model.Payload;
-import io.tidemark.machine.internal.core.model.UnreadablePayloadException;
-import io.tidemark.machine.internal.reflect.StateFingerprint;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.core.model.MachineLogic;
+import io.tidemark.machines.internal.core.model.MachineLogic.Context;
+import io.tidemark.machines.internal.core.model.MachineLogic.Decision;
+import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.core.model.UnreadablePayloadException;
+import io.tidemark.machines.internal.reflect.StateFingerprint;
 import io.tidemark.testkit.internal.samples.SampleRecorder;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MachineSimulationRunner<S> {
   /** The name of the system property that restricts the test to one given seed. */
-  public static final String SEED_PROPERTY = "tidemark.machine.seed";
+  public static final String SEED_PROPERTY = "tidemark.machines.seed";
 
   private final ReleaseUnderTest<S> release;
   private final @Nullable ReleaseUnderTest<?> olderRelease;

@@ -3,7 +3,7 @@ package io.tidemark.testkit.internal.simulation;
 import static java.util.Objects.requireNonNull;
 
 import akka.actor.typed.ActorSystem;
-import io.tidemark.machine.MachineType;
+import io.tidemark.machines.MachineType;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Function;

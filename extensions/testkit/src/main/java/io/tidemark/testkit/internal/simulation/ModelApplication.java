@@ -4,12 +4,12 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import akka.actor.typed.ActorSystem;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.machine.ExternalCalls;
-import io.tidemark.machine.MachineType;
-import io.tidemark.machine.internal.CodecContext;
-import io.tidemark.machine.internal.core.MachinesStatus;
-import io.tidemark.machine.internal.core.messaging.MessagesStatus;
-import io.tidemark.machine.internal.core.model.ParkedWorkEntry;
+import io.tidemark.machines.ExternalCalls;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.internal.CodecContext;
+import io.tidemark.machines.internal.core.MachinesStatus;
+import io.tidemark.machines.internal.core.messaging.MessagesStatus;
+import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
 import io.tidemark.testkit.internal.samples.SampleFile;
 import io.tidemark.testkit.internal.samples.SampleReader;
 import java.nio.file.Path;

@@ -2,10 +2,10 @@ package io.tidemark.testkit.internal.simulation;
 
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.machine.Command;
-import io.tidemark.machine.internal.core.model.MachineCall;
-import io.tidemark.machine.internal.core.model.MachineReply;
-import io.tidemark.machine.internal.core.model.MachineSettings;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.internal.core.model.MachineCall;
+import io.tidemark.machines.internal.core.model.MachineReply;
+import io.tidemark.machines.internal.core.model.MachineSettings;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

@@ -1,7 +1,7 @@
 package io.tidemark.testkit.internal.simulation;
 
-import io.tidemark.machine.internal.reflect.DataFields;
-import io.tidemark.machine.internal.reflect.ValueConverters;
+import io.tidemark.machines.internal.reflect.DataFields;
+import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.lang.reflect.Array;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;

@@ -1,11 +1,11 @@
 package io.tidemark.testkit.internal.simulation;
 
 import akka.actor.typed.ActorSystem;
-import io.tidemark.machine.ExternalCalls;
-import io.tidemark.machine.internal.CodecContext;
-import io.tidemark.machine.internal.MachineTypeAccess;
-import io.tidemark.machine.internal.MachineTypeLogic;
-import io.tidemark.machine.internal.core.model.Payload;
+import io.tidemark.machines.ExternalCalls;
+import io.tidemark.machines.internal.CodecContext;
+import io.tidemark.machines.internal.MachineTypeAccess;
+import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.core.model.Payload;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Modifier;
 import java.util.Comparator;

@@ -1,8 +1,8 @@
 package io.tidemark.management.internal.status.diagnosis;
 
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.machine.internal.core.MachinesStatus;
-import io.tidemark.machine.internal.core.timers.ParkedWorkCause;
+import io.tidemark.machines.internal.core.MachinesStatus;
+import io.tidemark.machines.internal.core.timers.ParkedWorkCause;
 import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.MachineReplicaReport;
 import io.tidemark.management.internal.status.MachineSummary;

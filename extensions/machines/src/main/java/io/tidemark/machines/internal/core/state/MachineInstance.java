@@ -1,0 +1,289 @@
+package io.tidemark.machines.internal.core.state;
+
+import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.protocol.LengthPrefixedList;
+import io.tidemark.internal.record.Record;
+import io.tidemark.machines.internal.core.model.MachineFailure;
+import io.tidemark.machines.internal.core.model.MachineLogic;
+import io.tidemark.machines.internal.core.model.MachineRecords;
+import io.tidemark.machines.internal.core.model.MachineState;
+import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.reflect.HeapSizeEstimator;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Computes the committed state of one in-memory state machine by applying its events and snapshots
+ * in log order.
+ *
+ * <p>If a record is missing or an event handler throws, the instance drops its state and remembers
+ * the reason (its fault), rather than serve wrong data. It does the same if the state's hash
+ * differs from the hash that the leader stored with the event, provided that both nodes declare the
+ * same version of the state machine type. The next readable snapshot makes the state machine
+ * available again (M15).
+ */
+final class MachineInstance<S> {
+  /** A snapshot, and the state that this replica had when it was taken (M16). */
+  record Snapshot<S>(MachineState<S> localState, String type, List<ByteBuffer> chunks) {
+    Payload payload() {
+      if (chunks.size() == 1) {
+        return new Payload(type, chunks.get(0));
+      }
+      ByteBuffer joined = ByteBuffer.allocate(Math.toIntExact(bytes()));
+      chunks.forEach(it -> joined.put(it.duplicate()));
+      return new Payload(type, joined.flip());
+    }
+
+    long bytes() {
+      return chunks.stream().mapToLong(ByteBuffer::remaining).sum();
+    }
+  }
+
+  /** A snapshot without its last chunk, and the events since its beginning. */
+  private record PartialSnapshot<S>(
+      MachineState<S> stateAtBegin, List<ByteBuffer> chunks, List<Event> events) {
+    long bytes() {
+      return chunks.isEmpty() ? 0 : (long) chunks.size() * chunks.get(0).remaining();
+    }
+  }
+
+  private record Event(Payload payload, MachineRecords.StateCheck check, long offset) {}
+
+  /** The heap overhead of a cached state machine, without the application's state. */
+  private static final int OVERHEAD_BYTES = 240;
+
+  /**
+   * The heap size is estimated again once the size of the state machine's records has changed by
+   * the last estimate divided by this value.
+   */
+  private static final int REESTIMATE_DIVISOR = 16;
+
+  private final MachineLogic<S> logic;
+  private final EmptyStateHistory<S> emptyStates;
+  private MachineState<S> current;
+
+  /** Why the state cannot be computed, or null while it is available. */
+  private @Nullable String fault;
+
+  private boolean hasDiverged;
+  private boolean hasThrown;
+  private @Nullable PartialSnapshot<S> partialSnapshot;
+  private long heapBytes;
+  private long storedBytesAtEstimate;
+
+  MachineInstance(
+      MachineLogic<S> logic, EmptyStateHistory<S> emptyStates, MachineState<S> current) {
+    this.emptyStates = emptyStates;
+    this.logic = logic;
+    this.current = current;
+  }
+
+  MachineState<S> currentState() {
+    return current;
+  }
+
+  /** Returns the heap size that {@link #updateHeapEstimate} last estimated. */
+  long heapBytes() {
+    return heapBytes;
+  }
+
+  /** Updates the estimated heap size, and returns its growth in bytes. */
+  long updateHeapEstimate() {
+    long before = heapBytes;
+    long storedBytes =
+        current.storedBytes() + (partialSnapshot == null ? 0 : partialSnapshot.bytes());
+    if (Math.abs(storedBytes - storedBytesAtEstimate) >= heapBytes / REESTIMATE_DIVISOR) {
+      storedBytesAtEstimate = storedBytes;
+      // The estimator samples collections and can miss a large element, so the stored size is a
+      // lower bound, less the events that even a small state accumulates between snapshots.
+      long minBytes = storedBytes - logic.settings().snapshotBytes();
+      S state = current.state();
+      long stateBytes = state == null ? 0 : HeapSizeEstimator.estimateBytes(state, storedBytes);
+      heapBytes = OVERHEAD_BYTES + current.id().length() + Math.max(minBytes, stateBytes);
+    }
+    return heapBytes - before;
+  }
+
+  /** Returns why the state cannot be computed, or null while it is available. */
+  @Nullable String fault() {
+    return fault;
+  }
+
+  /** Returns whether the fault is that the computed state differs from the leader's. */
+  boolean hasDiverged() {
+    return hasDiverged;
+  }
+
+  /**
+   * Returns whether the fault is an exception, which may be transient, as when the heap was briefly
+   * full.
+   */
+  boolean hasThrown() {
+    return hasThrown;
+  }
+
+  /**
+   * Replaces the state, for example with one that this replica computed as the leader, and clears
+   * any fault.
+   */
+  void setState(MachineState<S> committed) {
+    current = committed;
+    fault = null;
+    hasDiverged = false;
+    hasThrown = false;
+    partialSnapshot = null;
+  }
+
+  private void markUnavailable(String description, MachineFailure cause) {
+    hasThrown = !cause.thrown.isEmpty();
+    markUnavailable(description + ": " + cause.getMessage());
+  }
+
+  /**
+   * Drops the state, which makes the state machine unavailable. The reason is kept unless there is
+   * an earlier fault.
+   */
+  void markUnavailable(String reason) {
+    if (fault == null) {
+      fault = reason;
+    }
+    current = current.withPositionAndState(current.offset(), current.sequenceNumber(), null);
+  }
+
+  /**
+   * Applies a committed record. If that completes a snapshot which the caller should compare with
+   * this replica's state, returns the snapshot, and otherwise null.
+   */
+  @Nullable Snapshot<S> apply(Record record) {
+    StreamLinkHeader link = StreamLinkHeader.requireIn(record.headers());
+    if (link.previousOffset() < 0) {
+      resetToEmptyState(record.offset());
+    } else if (link.previousOffset() != current.offset()) {
+      partialSnapshot = null;
+      markUnavailable("its record at offset %s is missing".formatted(link.previousOffset()));
+    }
+    Snapshot<S> toCompare = null;
+    Payload event = MachineRecords.eventOf(record.value(), record.headers());
+    if (event == null) {
+      current = current.withPositionAndState(record.offset(), link.sequenceNr(), current.state());
+      toCompare = applySnapshotPart(MachineRecords.snapshotPartOf(record.headers()), record);
+    } else {
+      MachineRecords.StateCheck check = MachineRecords.stateCheckOf(record.headers());
+      if (partialSnapshot != null) {
+        partialSnapshot.events().add(new Event(event.copy(), check, record.offset()));
+      }
+      applyEvent(event, check, record.offset());
+    }
+    if (current.offset() != record.offset() || current.sequenceNumber() != link.sequenceNr()) {
+      current = current.withPositionAndState(record.offset(), link.sequenceNr(), current.state());
+    }
+    return toCompare;
+  }
+
+  /**
+   * Resets the state to the empty (initial) state that was in force when the state machine's first
+   * record was written at this offset.
+   */
+  private void resetToEmptyState(long offset) {
+    try {
+      setState(emptyStates.initialStateAt(current.id(), offset));
+    } catch (MachineFailure e) {
+      setState(emptyStates.stateOf(current.id()));
+      markUnavailable("the state before its first event cannot be read", e);
+    }
+  }
+
+  /**
+   * Runs the event handler, and compares the new state's hash with the leader's if both run the
+   * same version. An unavailable state machine skips the event.
+   */
+  private void applyEvent(Payload event, MachineRecords.StateCheck check, long offset) {
+    if (fault != null) {
+      return;
+    }
+    try {
+      current =
+          MachineFailure.runGuarded(
+              () -> current.afterEvent(offset, event, logic.apply(current.requireState(), event)));
+    } catch (MachineFailure e) {
+      markUnavailable("its event %s at offset %s failed".formatted(event.type(), offset), e);
+      return;
+    }
+    if (check.version() != logic.settings().version()) {
+      current = current.withOtherVersion(check.version());
+    } else if (check.fingerprint() != current.fingerprint()) {
+      hasDiverged = true;
+      markUnavailable(
+          "its state after the event %s at offset %s differed from the leader's. Event handlers must be deterministic. If you have changed one, or the fields of %s, raise the type's version above %s with withVersion"
+              .formatted(
+                  event.type(),
+                  offset,
+                  current.requireState().getClass().getSimpleName(),
+                  check.version()));
+    }
+  }
+
+  /**
+   * Collects one record of a snapshot. Returns the snapshot if it is now complete and should be
+   * compared with this replica's state, and otherwise null.
+   */
+  private @Nullable Snapshot<S> applySnapshotPart(
+      MachineRecords.@Nullable SnapshotPart part, Record record) {
+    if (part == null || !part.hasKnownKind()) {
+      markUnavailable("only a later release can read its record at offset " + record.offset());
+      return null;
+    }
+    char kind = part.kind();
+    if (kind == MachineRecords.SNAPSHOT_BEGIN || kind == MachineRecords.SNAPSHOT_WHOLE) {
+      partialSnapshot = new PartialSnapshot<>(current, new ArrayList<>(), new ArrayList<>());
+    }
+    if (partialSnapshot == null || kind == MachineRecords.SNAPSHOT_BEGIN) {
+      return null;
+    }
+    partialSnapshot.chunks().add(LengthPrefixedList.copyOf(record.requireValue()));
+    if (kind == MachineRecords.SNAPSHOT_CHUNK) {
+      return null;
+    }
+    return completeSnapshot(partialSnapshot, part.type(), record.offset());
+  }
+
+  /**
+   * Returns a complete snapshot for comparison with this replica's state. If that state is
+   * unavailable or stems from another version's events, this method instead replaces it with the
+   * snapshot and returns null.
+   */
+  private @Nullable Snapshot<S> completeSnapshot(
+      PartialSnapshot<S> partial, String type, long offset) {
+    partialSnapshot = null;
+    Snapshot<S> snapshot = new Snapshot<>(partial.stateAtBegin(), type, partial.chunks());
+    // Compare only if this version wrote all the events. Another version may legitimately compute a
+    // different state, so its snapshot is adopted below, as it would be after a restart.
+    if (fault == null && current.otherVersion() == 0) {
+      current =
+          current.withSizes(
+              current.eventBytes() - partial.stateAtBegin().eventBytes(), snapshot.bytes());
+      return snapshot;
+    }
+    try {
+
+      setState(
+          MachineFailure.runGuarded(
+                  () ->
+                      MachineState.of(
+                          current.id(),
+                          offset,
+                          partial.stateAtBegin().sequenceNumber(),
+                          logic.restore(snapshot.payload()),
+                          logic.converters()))
+              .withSizes(0, snapshot.bytes()));
+      partial.events().forEach(it -> applyEvent(it.payload(), it.check(), it.offset()));
+    } catch (MachineFailure e) {
+      fault = null;
+      hasDiverged = false;
+      markUnavailable("its snapshot at offset %s cannot be read".formatted(offset), e);
+    }
+    return null;
+  }
+}

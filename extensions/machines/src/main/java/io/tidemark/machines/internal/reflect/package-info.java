@@ -1,0 +1,6 @@
+/**
+ * Walks through an application's Java and Scala objects by reflection. {@code StateFingerprint}
+ * hashes a state, so that a replica notices when it computes a different state than the leader did.
+ * {@code HeapSizeEstimator} estimates how much memory a state takes.
+ */
+package io.tidemark.machines.internal.reflect;
