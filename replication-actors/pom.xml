@@ -123,7 +123,8 @@
                    protocol-bugs.txt tests these checks instead. -->
               <excludedClasses>*Invariants,*Invariants$*</excludedClasses>
               <targetTests>
-                <test>io.tidemark.internal.partition*</test>
+                <test>io.tidemark.internal.partition.*</test>
+                <test>io.tidemark.internal.replication.*</test>
                 <test>io.tidemark.internal.quorum.*</test>
                 <test>io.tidemark.internal.controller.*</test>
               </targetTests>

@@ -3,8 +3,8 @@ package io.tidemark.stories;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.internal.controller.ControllerStory;
-import io.tidemark.internal.quorum.QuorumStory;
 import io.tidemark.internal.partition.PartitionStory;
+import io.tidemark.internal.quorum.QuorumStory;
 import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.util.List;

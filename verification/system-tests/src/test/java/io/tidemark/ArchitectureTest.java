@@ -41,15 +41,15 @@ class ArchitectureTest {
           "clock",
           "replication",
           "metadata",
-          "catalog",
-          "replica",
+          "partition",
           "quorum",
           "controller",
+          "broker",
+          "stream",
           "coordinator",
           "standby",
           "entityjournal",
-          "backup",
-          "broker");
+          "backup");
 
   /** The packages of cores in the other modules. Subpackages count, unless named "actor". */
   private static final Set<String> OTHER_CORES =
@@ -94,7 +94,7 @@ class ArchitectureTest {
           "cluster",
           "common",
           "entities",
-          "machine",
+          "machines",
           "management",
           "migration",
           "projection",
@@ -246,7 +246,7 @@ class ArchitectureTest {
                 .filter(it -> isBelow(it, "recipes"))
                 // It stores the values of a map with the codec of state machines.
                 .filter(it -> !nameOf(it).endsWith(".StrictJsonSerializer")),
-            (from, to) -> packageOf(to).startsWith("machine.")));
+            (from, to) -> packageOf(to).startsWith("machines.")));
   }
 
   @Test
@@ -358,6 +358,8 @@ class ArchitectureTest {
     return classes.stream()
         // Like the persistence module, this package is the way to the storage, and blocks on it.
         .filter(it -> !isBelow(it, "internal.backup.archive"))
+        // Like the module cluster-config, this package connects the cores to a node.
+        .filter(it -> !isBelow(it, "cluster.internal.hosting"))
         .filter(it -> location.matcher(it.getSource().orElseThrow().getUri().toString()).find());
   }
 

@@ -1,8 +1,8 @@
 package io.tidemark.cluster.internal;
 
 import io.tidemark.internal.controller.actor.ControllerBackups;
-import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.partition.actor.ReplicaBackups;
+import io.tidemark.internal.protocol.metadata.RestoreOrder;
 
 /**
  * The service that gives a node's replicas and its controller their backups. The backup module

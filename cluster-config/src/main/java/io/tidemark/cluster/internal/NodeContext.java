@@ -2,10 +2,10 @@ package io.tidemark.cluster.internal;
 
 import akka.actor.typed.ActorSystem;
 import io.tidemark.internal.broker.access.BrokerApi;
-import io.tidemark.internal.storage.LocalStorage;
-import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.partition.actor.LocalReplicas;
 import io.tidemark.internal.partition.actor.RemoteReplicas;
+import io.tidemark.internal.quorum.model.QuorumMember;
+import io.tidemark.internal.storage.LocalStorage;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 

@@ -2,8 +2,8 @@ package io.tidemark.internal.storage;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigUtil;
-import io.tidemark.internal.storage.commit.FlushPolicy;
 import io.tidemark.internal.settings.SettingsReader;
+import io.tidemark.internal.storage.commit.FlushPolicy;
 import java.util.List;
 
 /**

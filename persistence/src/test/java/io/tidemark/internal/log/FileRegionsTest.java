@@ -3,12 +3,12 @@ package io.tidemark.internal.log;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
-import io.tidemark.internal.storage.log.DamagedLogException;
-import io.tidemark.internal.storage.log.SegmentLogFixture;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.record.FileRegion;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.storage.log.DamagedLogException;
+import io.tidemark.internal.storage.log.SegmentLogFixture;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;

@@ -1,14 +1,14 @@
 package io.tidemark.internal.log;
 
 import io.tidemark.common.Compression;
+import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.storage.log.SegmentLog;
 import io.tidemark.internal.storage.log.SegmentLogFixture;
 import io.tidemark.internal.storage.segment.EncodedAtomicWrite;
 import io.tidemark.internal.storage.segment.EntryEncoder;
 import io.tidemark.internal.storage.segment.WriteBufferPool;
-import io.tidemark.internal.log.read.BatchReader;
-import io.tidemark.internal.log.read.JournalEntrySource;
-import io.tidemark.internal.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;

@@ -12,6 +12,8 @@ import io.tidemark.internal.controller.config.FeatureLevelChanges;
 import io.tidemark.internal.metadata.FeaturesImage;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.partition.model.PartitionView;
+import io.tidemark.internal.partition.model.ReplicaNotice;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -21,8 +23,6 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker
 import io.tidemark.internal.protocol.controller.ControllerRequest.ResignController;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.internal.partition.model.PartitionView;
-import io.tidemark.internal.partition.model.ReplicaNotice;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.retry.RetryState;
 import io.tidemark.internal.version.FeatureLevelTable;

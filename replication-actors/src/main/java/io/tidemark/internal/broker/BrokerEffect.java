@@ -4,10 +4,10 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.ReplacementBatches;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
-import io.tidemark.internal.partition.model.PartitionView;
 
 /**
  * An action, such as contacting the controller or deleting a log, that {@code BrokerCore} returns

@@ -6,6 +6,8 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.partition.model.PartitionView;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -13,8 +15,6 @@ import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.partition.model.PartitionView;
-import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.replication.LogResponses;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaStep;

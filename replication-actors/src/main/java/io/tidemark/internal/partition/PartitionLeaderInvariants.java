@@ -9,8 +9,8 @@ import static io.tidemark.internal.invariant.Invariant.ONLY_FOLLOWERS_TRUNCATE;
 
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.partition.model.PartitionView;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.leader.FollowerProgress;
 import io.tidemark.internal.replication.leader.LeaderCore;

@@ -1,6 +1,7 @@
 package io.tidemark.internal.partition;
 
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -9,7 +10,6 @@ import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
 import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
-import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.replication.ReplicaStep;
 
 /**

@@ -1,7 +1,7 @@
 package io.tidemark.internal.partition;
 
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.partition.compaction.CompactionStatus;
+import io.tidemark.internal.protocol.PartitionId;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -4,12 +4,12 @@ import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.partition.model.PartitionView;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.protocol.replica.BackupResponse.RestoreProgress;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.partition.model.PartitionView;
-import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaStep;

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.partition.model.ReplicaInput;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.replication.ReplicaScenario;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.partition.model.ReplicaInput;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaSettings;

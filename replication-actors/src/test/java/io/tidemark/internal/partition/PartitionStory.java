@@ -2,6 +2,7 @@ package io.tidemark.internal.partition;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
 import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
@@ -14,7 +15,6 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
 import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
-import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.stories.Command;
 import io.tidemark.stories.Story;

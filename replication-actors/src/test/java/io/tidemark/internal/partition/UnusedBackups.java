@@ -1,10 +1,10 @@
 package io.tidemark.internal.partition;
 
 import akka.actor.typed.javadsl.ActorContext;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.partition.actor.LogAccess;
 import io.tidemark.internal.partition.actor.ReplicaBackups;
 import io.tidemark.internal.partition.leader.Uploads;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.function.Consumer;

@@ -7,11 +7,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
-import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
 import java.util.ArrayList;
 import java.util.List;

@@ -7,10 +7,10 @@ import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 
 import io.tidemark.common.Backup;
 import io.tidemark.internal.backup.archive.MemoryStore;
-import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import io.tidemark.internal.backup.catalog.BackupManifest;
+import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;

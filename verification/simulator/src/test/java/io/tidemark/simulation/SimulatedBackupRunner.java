@@ -2,12 +2,12 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
-import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.BackupCore;
-import io.tidemark.internal.backup.context.BackupPort;
-import io.tidemark.internal.backup.context.BackupSettings;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
+import io.tidemark.internal.backup.context.BackupPort;
+import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;

@@ -8,8 +8,8 @@ import static io.tidemark.simulation.engine.ClusterInvariant.STALE_DIRECTORY_IS_
 import io.tidemark.internal.broker.BrokerInput;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.partition.model.ReplicaInput;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;

@@ -7,6 +7,7 @@ import static io.tidemark.simulation.engine.ClusterInvariant.RESTORE_IS_CORRECT;
 
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.SimMetadata;
+import io.tidemark.internal.partition.ReplicaCore;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.group.GroupRequest;
@@ -14,7 +15,6 @@ import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.partition.ReplicaCore;
 import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.EventTrace;

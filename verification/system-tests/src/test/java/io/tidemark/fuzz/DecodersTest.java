@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Compression;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord;
-import io.tidemark.internal.storage.check.ReadOnlyStorage;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.storage.check.ReadOnlyStorage;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.jvm.JavaCommand;
 import io.tidemark.jvm.ProjectTree;

@@ -2,11 +2,11 @@ package io.tidemark.cluster.internal.node;
 
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.internal.broker.access.BrokerApi;
-import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.storage.LocalStorage;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**

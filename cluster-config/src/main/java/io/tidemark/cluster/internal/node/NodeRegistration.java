@@ -3,9 +3,9 @@ package io.tidemark.cluster.internal.node;
 import io.tidemark.cluster.internal.NodeContext;
 import io.tidemark.cluster.internal.NodeServices;
 import io.tidemark.cluster.internal.TidemarkSettings;
-import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.version.BuildVersion;
 import java.util.List;
 

@@ -1,8 +1,8 @@
 package io.tidemark.cluster.internal.replica;
 
-import io.tidemark.internal.storage.LocalStorage;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.partition.actor.PartitionReplica;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.List;
 import org.slf4j.Logger;

@@ -1,7 +1,6 @@
 package io.tidemark.internal.inspect;
 
 import io.tidemark.internal.format.Voter;
-import io.tidemark.internal.storage.segment.StoredEntry;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
@@ -17,6 +16,7 @@ import io.tidemark.internal.log.QuorumLogSnapshot;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.storage.segment.StoredEntry;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;

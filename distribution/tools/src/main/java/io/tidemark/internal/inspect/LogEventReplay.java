@@ -1,8 +1,5 @@
 package io.tidemark.internal.inspect;
 
-import io.tidemark.internal.storage.check.DamageReport;
-import io.tidemark.internal.storage.segment.StoredEntry;
-import io.tidemark.internal.storage.snapshot.StoredSnapshot;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogState;
@@ -10,6 +7,9 @@ import io.tidemark.internal.log.actor.LogSerializer;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.storage.check.DamageReport;
+import io.tidemark.internal.storage.segment.StoredEntry;
+import io.tidemark.internal.storage.snapshot.StoredSnapshot;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.ArrayList;

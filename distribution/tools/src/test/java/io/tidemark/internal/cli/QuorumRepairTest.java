@@ -4,10 +4,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.cli.quorum.StoredQuorumLog;
-import io.tidemark.internal.storage.directory.StorageDirectory;
 import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
+import io.tidemark.internal.storage.directory.StorageDirectory;
 import io.tidemark.testkit.StoppedNodeLog;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;

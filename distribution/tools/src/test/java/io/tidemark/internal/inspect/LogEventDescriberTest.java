@@ -5,7 +5,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.Voter;
-import io.tidemark.internal.storage.segment.StoredEntry;
 import io.tidemark.internal.log.CompactionHistory;
 import io.tidemark.internal.log.ErasureProgress;
 import io.tidemark.internal.log.LogEvent;
@@ -21,6 +20,7 @@ import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.QuorumLogSnapshot;
+import io.tidemark.internal.storage.segment.StoredEntry;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;

@@ -3,10 +3,10 @@ package io.tidemark.internal.backup;
 import static java.util.Objects.requireNonNull;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
-import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.controller.topic.TopicDeletion;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;

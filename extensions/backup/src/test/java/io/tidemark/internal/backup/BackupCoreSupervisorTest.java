@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
+import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.protocol.UnexpectedServerError;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.BackupTask;

@@ -6,9 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.backup.archive.MemoryStore;
-import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
+import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BackupTaskState;
 import io.tidemark.internal.protocol.metadata.BackupTask;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.backup;
 
-import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
+import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.metadata.MetadataImage;

@@ -53,6 +53,8 @@ public final class SettingNameValidator {
   /** Maps a block of settings to its module, so that an error can name a missing dependency. */
   private static final Map<String, String> MODULES =
       Map.ofEntries(
+          Map.entry("tidemark.groups", "tidemark-services"),
+          Map.entry("tidemark.retired-machine-types", "tidemark-services"),
           Map.entry("tidemark.backup", "tidemark-backup"),
           Map.entry("tidemark.restore", "tidemark-backup"),
           Map.entry("tidemark.backup-dispatcher", "tidemark-backup"),
@@ -140,7 +142,7 @@ public final class SettingNameValidator {
    */
   private static Optional<String> describeMissingModule(String path, Config reference) {
     return MODULES.keySet().stream()
-        .filter(block -> path.startsWith(block + ".") && !reference.hasPath(block))
+        .filter(block -> (path + ".").startsWith(block + ".") && !reference.hasPath(block))
         .map(
             block ->
                 "The settings of %s need the dependency %s. %s"

@@ -1,5 +1,6 @@
 package io.tidemark.internal.storage.check;
 
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.storage.files.DurableFiles;
 import io.tidemark.internal.storage.files.UnreadableFileException;
 import io.tidemark.internal.storage.log.DamagedLogException;
@@ -7,7 +8,6 @@ import io.tidemark.internal.storage.log.LogCheckpoint;
 import io.tidemark.internal.storage.log.SegmentLog;
 import io.tidemark.internal.storage.log.SegmentLogRegistry;
 import io.tidemark.internal.storage.snapshot.SnapshotFiles;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;

@@ -1,7 +1,7 @@
 package io.tidemark.internal.storage.log;
 
-import io.tidemark.internal.storage.segment.Segment;
 import io.tidemark.internal.log.LogDamage;
+import io.tidemark.internal.storage.segment.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
 

@@ -1,13 +1,13 @@
 package io.tidemark.internal.storage.log;
 
-import io.tidemark.internal.storage.segment.EntryCursor;
-import io.tidemark.internal.storage.segment.IndexFile;
-import io.tidemark.internal.storage.segment.IndexRow;
-import io.tidemark.internal.storage.segment.Segment;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordSlice;
+import io.tidemark.internal.storage.segment.EntryCursor;
+import io.tidemark.internal.storage.segment.IndexFile;
+import io.tidemark.internal.storage.segment.IndexRow;
+import io.tidemark.internal.storage.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;

@@ -1,9 +1,9 @@
 package io.tidemark.internal.storage.log;
 
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.storage.files.DurableFiles;
 import io.tidemark.internal.storage.segment.Segment;
 import io.tidemark.internal.storage.segment.SegmentHeader;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;

@@ -1,15 +1,15 @@
 package io.tidemark.internal.storage.log;
 
 import io.tidemark.common.StorageMetrics;
+import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.log.read.OffsetSearch;
+import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.storage.directory.LogFolderManifest;
 import io.tidemark.internal.storage.files.DiskOperation;
 import io.tidemark.internal.storage.files.DurableFiles;
 import io.tidemark.internal.storage.files.FileHandlePool;
 import io.tidemark.internal.storage.files.LogFolderNames;
 import io.tidemark.internal.storage.segment.SegmentSizes;
-import io.tidemark.internal.log.read.JournalEntrySource;
-import io.tidemark.internal.log.read.OffsetSearch;
-import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;

@@ -1,11 +1,5 @@
 package io.tidemark.internal.storage.repair;
 
-import io.tidemark.internal.storage.files.DurableFiles;
-import io.tidemark.internal.storage.files.FileHandlePool;
-import io.tidemark.internal.storage.segment.DamagedSegment;
-import io.tidemark.internal.storage.segment.EntryCursor;
-import io.tidemark.internal.storage.segment.SegmentFiles;
-import io.tidemark.internal.storage.segment.SegmentHeader;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.BatchesCompacted;
 import io.tidemark.internal.log.LogEventCodec;
@@ -13,6 +7,12 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.ReplacementBatches;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.storage.files.DurableFiles;
+import io.tidemark.internal.storage.files.FileHandlePool;
+import io.tidemark.internal.storage.segment.DamagedSegment;
+import io.tidemark.internal.storage.segment.EntryCursor;
+import io.tidemark.internal.storage.segment.SegmentFiles;
+import io.tidemark.internal.storage.segment.SegmentHeader;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;

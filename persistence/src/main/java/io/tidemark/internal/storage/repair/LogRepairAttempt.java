@@ -2,6 +2,13 @@ package io.tidemark.internal.storage.repair;
 
 import static java.util.Objects.requireNonNull;
 
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.repair.LostCompactedEvent;
+import io.tidemark.internal.log.repair.LostEvents;
+import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.storage.files.FileHandlePool;
 import io.tidemark.internal.storage.files.LogFolderNames;
 import io.tidemark.internal.storage.log.SegmentLog;
@@ -12,13 +19,6 @@ import io.tidemark.internal.storage.segment.SegmentFiles;
 import io.tidemark.internal.storage.segment.SegmentHeader;
 import io.tidemark.internal.storage.segment.StoredEntry;
 import io.tidemark.internal.storage.snapshot.SnapshotFiles;
-import io.tidemark.internal.log.LogEvent;
-import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.repair.LostCompactedEvent;
-import io.tidemark.internal.log.repair.LostEvents;
-import io.tidemark.internal.log.repair.RepairProgress;
-import io.tidemark.internal.log.repair.ReplacementBatches;
-import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,13 +1,13 @@
 package io.tidemark.internal.storage.repair;
 
-import io.tidemark.internal.storage.log.SegmentLogRegistry;
-import io.tidemark.internal.storage.snapshot.SnapshotFiles;
-import io.tidemark.internal.storage.snapshot.SnapshotFiles.Content;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.actor.LogSerializer;
+import io.tidemark.internal.storage.log.SegmentLogRegistry;
+import io.tidemark.internal.storage.snapshot.SnapshotFiles;
+import io.tidemark.internal.storage.snapshot.SnapshotFiles.Content;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,10 +1,10 @@
 package io.tidemark.internal.storage.repair;
 
+import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.storage.directory.StorageDirectory;
 import io.tidemark.internal.storage.files.DurableFiles;
 import io.tidemark.internal.storage.log.SegmentLog;
 import io.tidemark.internal.storage.snapshot.SnapshotFiles;
-import io.tidemark.internal.log.LogState;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;

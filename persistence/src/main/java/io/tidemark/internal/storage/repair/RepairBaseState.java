@@ -1,5 +1,8 @@
 package io.tidemark.internal.storage.repair;
 
+import io.tidemark.internal.log.LogDamage;
+import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.actor.LogSerializer;
 import io.tidemark.internal.storage.files.UnreadableFileException;
 import io.tidemark.internal.storage.log.DamagedLogException;
 import io.tidemark.internal.storage.log.LogCheckpoint;
@@ -7,9 +10,6 @@ import io.tidemark.internal.storage.log.SegmentLog;
 import io.tidemark.internal.storage.segment.DamagedSegment;
 import io.tidemark.internal.storage.segment.SegmentFiles;
 import io.tidemark.internal.storage.snapshot.SnapshotFiles;
-import io.tidemark.internal.log.LogDamage;
-import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.log.actor.LogSerializer;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;

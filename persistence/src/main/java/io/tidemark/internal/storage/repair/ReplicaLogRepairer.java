@@ -1,13 +1,13 @@
 package io.tidemark.internal.storage.repair;
 
-import io.tidemark.internal.storage.files.LogFolderNames;
-import io.tidemark.internal.storage.log.SegmentLog;
-import io.tidemark.internal.storage.log.SegmentLogRegistry;
-import io.tidemark.internal.storage.snapshot.SnapshotFiles;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.storage.files.LogFolderNames;
+import io.tidemark.internal.storage.log.SegmentLog;
+import io.tidemark.internal.storage.log.SegmentLogRegistry;
+import io.tidemark.internal.storage.snapshot.SnapshotFiles;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Path;

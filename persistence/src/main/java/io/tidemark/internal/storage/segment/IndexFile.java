@@ -2,9 +2,9 @@ package io.tidemark.internal.storage.segment;
 
 import static java.util.Objects.requireNonNull;
 
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.storage.files.DurableFiles;
 import io.tidemark.internal.storage.files.FileHandlePool;
-import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.EOFException;

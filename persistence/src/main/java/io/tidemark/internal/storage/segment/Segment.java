@@ -1,10 +1,10 @@
 package io.tidemark.internal.storage.segment;
 
+import io.tidemark.internal.record.FileRegion;
 import io.tidemark.internal.storage.files.DurableFiles;
 import io.tidemark.internal.storage.files.FileHandlePool;
 import io.tidemark.internal.storage.files.FileHandlePool.Access;
 import io.tidemark.internal.storage.files.UnreadableFileException;
-import io.tidemark.internal.record.FileRegion;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ClosedChannelException;

@@ -1,8 +1,8 @@
 package io.tidemark.internal.storage.segment;
 
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.storage.files.DurableFiles;
 import io.tidemark.internal.storage.files.UnreadableFileException;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -5,6 +5,6 @@
  *
  * <p>{@code EntryEncoder} writes entries, {@code EntryCursor} reads them, and {@code SparseIndex}
  * finds where to start reading. A repair reads a {@code DamagedSegment} and writes a {@code
- * RepairedSegment}. The package {@code journal.log} combines segments into a log.
+ * RepairedSegment}. The package {@code storage.log} combines segments into a log.
  */
 package io.tidemark.internal.storage.segment;

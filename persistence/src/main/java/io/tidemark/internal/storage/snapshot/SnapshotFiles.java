@@ -1,9 +1,9 @@
 package io.tidemark.internal.storage.snapshot;
 
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.storage.files.DiskOperation;
 import io.tidemark.internal.storage.files.DurableFiles;
 import io.tidemark.internal.storage.files.LogFolderNames;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.StorageException;
+import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.storage.commit.WriteAheadLog;
 import io.tidemark.internal.storage.directory.StorageDirectory;
 import io.tidemark.internal.storage.files.LogFolderNames;
@@ -16,7 +17,6 @@ import io.tidemark.internal.storage.log.SegmentLog.UnflushedWrite;
 import io.tidemark.internal.storage.log.SegmentLogFixture;
 import io.tidemark.internal.storage.snapshot.SnapshotFiles;
 import io.tidemark.internal.storage.snapshot.StoredSnapshot;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

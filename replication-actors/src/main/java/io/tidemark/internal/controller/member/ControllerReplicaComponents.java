@@ -1,10 +1,10 @@
 package io.tidemark.internal.controller.member;
 
 import io.tidemark.internal.controller.ControllerCore;
+import io.tidemark.internal.partition.PendingRequests;
 import io.tidemark.internal.quorum.QuorumCore;
 import io.tidemark.internal.quorum.StaleDirectoryCheck;
 import io.tidemark.internal.quorum.model.QuorumMember;
-import io.tidemark.internal.partition.PendingRequests;
 
 /**
  * The dependencies of a {@code ControllerReplicaCore}, which runs a node's part of the controller

@@ -2,9 +2,9 @@ package io.tidemark.internal.partition.actor;
 
 import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.javadsl.ActorContext;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.partition.leader.Uploads;
 import io.tidemark.internal.partition.model.ReplicaInput;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.function.Consumer;

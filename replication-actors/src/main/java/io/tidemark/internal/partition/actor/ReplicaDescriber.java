@@ -4,8 +4,8 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.partition.ReplicaCore;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replication.leader.FollowerProgress;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicationDetails;

@@ -3,11 +3,11 @@ package io.tidemark.internal.partition.actor;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.partition.ArchiveStatus;
 import io.tidemark.internal.partition.ReplicaCore;
 import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.partition.compaction.CompactionStatus;
+import io.tidemark.internal.protocol.PartitionId;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;

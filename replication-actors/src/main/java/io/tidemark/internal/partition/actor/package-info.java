@@ -1,6 +1,6 @@
 /**
  * The actor that runs one replica of a partition, and the I/O that it performs. The decisions are
- * made in {@code replica} and {@code replication}.
+ * made in {@code partition} and {@code replication}.
  *
  * <p>Start with {@code PartitionReplica}. It reaches its log through {@code LogAccess}, responds to
  * fetches through {@code FetchResponder}, and uses the object store through {@code ArchiveAccess}.

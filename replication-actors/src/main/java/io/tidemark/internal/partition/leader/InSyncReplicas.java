@@ -4,11 +4,11 @@ import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.partition.model.PartitionView;
+import io.tidemark.internal.partition.model.PartitionView.Peer;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
 import io.tidemark.internal.protocol.controller.ControllerRequest.IsrMember;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.internal.partition.model.PartitionView;
-import io.tidemark.internal.partition.model.PartitionView.Peer;
 import io.tidemark.internal.replication.ReplicaEffect.ProposeIsr;
 import io.tidemark.internal.replication.ReplicaEffect.Report;
 import io.tidemark.internal.replication.ReplicaSettings;

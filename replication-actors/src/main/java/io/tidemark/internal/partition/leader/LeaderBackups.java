@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupRequest.DescribeLog;
 import io.tidemark.internal.protocol.replica.BackupRequest.DescribeRestore;
@@ -14,7 +15,6 @@ import io.tidemark.internal.protocol.replica.BackupRequest.UploadRecords;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
 import io.tidemark.internal.protocol.replica.BackupResponse.UploadProgress;
-import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.leader.LeaderCore;

@@ -4,10 +4,10 @@ import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
-import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.replication.PauseAwareTimer;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
 import io.tidemark.internal.replication.ReplicaSettings;

@@ -1,9 +1,9 @@
 package io.tidemark.internal.partition.leader;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.partition.model.PartitionView.Peer;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.Fetcher;
-import io.tidemark.internal.partition.model.PartitionView.Peer;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.leader.FetchPolicy;
 import io.tidemark.internal.replication.leader.FollowerProgress;

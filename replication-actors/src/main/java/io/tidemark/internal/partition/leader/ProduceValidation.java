@@ -1,11 +1,11 @@
 package io.tidemark.internal.partition.leader;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.RecordTooLargeException;
-import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,8 +1,8 @@
 package io.tidemark.internal.partition.leader;
 
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.record.RecordBatch;
-import io.tidemark.internal.partition.model.ReplicaInput;
 
 /**
  * A produce request whose record batch has passed the format and size checks. The leader still has

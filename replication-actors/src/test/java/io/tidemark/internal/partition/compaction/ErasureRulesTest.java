@@ -14,9 +14,9 @@ import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.log.compaction.CompactionStepResult.Bytes;
 import io.tidemark.internal.log.compaction.CompactionStepResult.Erasable;
 import io.tidemark.internal.log.compaction.CompactionStepResult.Marked;
-import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.partition.CompactedPartition;
 import io.tidemark.internal.partition.model.ReplicaInput;
+import io.tidemark.internal.record.ParsedBatches;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 

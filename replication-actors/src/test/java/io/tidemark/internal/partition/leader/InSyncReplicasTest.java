@@ -11,8 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.partition.model.PartitionView;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.leader.CommitRule;

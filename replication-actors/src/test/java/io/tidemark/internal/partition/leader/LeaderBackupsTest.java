@@ -5,9 +5,9 @@ import static io.tidemark.internal.replication.ReplicaScenario.PARTITION;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.partition.model.ReplicaMemoryAccount;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse.LogOffsets;
-import io.tidemark.internal.partition.model.ReplicaMemoryAccount;
 import io.tidemark.internal.replication.ReplicaSettings;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;

@@ -11,9 +11,9 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
-import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.List;

@@ -7,8 +7,8 @@ import static io.tidemark.internal.replication.ReplicaScenario.PARTITION;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.partition.model.PartitionView;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -8,8 +8,8 @@ import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
-import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.partition.ScenarioBatches;
+import io.tidemark.internal.record.RecordBatch;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 

@@ -8,9 +8,9 @@ import static io.tidemark.internal.replication.leader.LeaderCoreFixture.consumer
 import static io.tidemark.internal.replication.leader.LeaderCoreFixture.followerFetch;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.record.RecordBatch;
-import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaStep;
 import java.util.List;

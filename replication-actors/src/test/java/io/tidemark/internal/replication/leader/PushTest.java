@@ -5,14 +5,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.partition.ScenarioBatches;
+import io.tidemark.internal.partition.model.ReplicaInput;
+import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
-import io.tidemark.internal.partition.ScenarioBatches;
-import io.tidemark.internal.partition.model.ReplicaInput;
-import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaScenario.Packet;
 import io.tidemark.internal.replication.ReplicaSettings;

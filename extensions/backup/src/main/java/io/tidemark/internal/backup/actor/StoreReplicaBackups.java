@@ -1,11 +1,11 @@
 package io.tidemark.internal.backup.actor;
 
 import akka.actor.typed.javadsl.ActorContext;
-import io.tidemark.internal.backup.upload.RunArchiveTask;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
-import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.backup.upload.RunArchiveTask;
 import io.tidemark.internal.partition.actor.LogAccess;
 import io.tidemark.internal.partition.actor.ReplicaBackups;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.function.Consumer;

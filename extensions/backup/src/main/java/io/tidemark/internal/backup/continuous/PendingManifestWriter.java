@@ -4,15 +4,15 @@ import static java.util.concurrent.TimeUnit.HOURS;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
+import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.DamagedObjects;
 import io.tidemark.internal.backup.context.BackupHealth;
 import io.tidemark.internal.backup.context.BackupHealth.ProblemSource;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.continuous.PendingManifest.LostRecords;
-import io.tidemark.internal.backup.catalog.BackupCatalog;
-import io.tidemark.internal.backup.catalog.BackupManifest;
-import io.tidemark.internal.backup.catalog.DamagedObjects;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.BackupRequest.UploadRecords;

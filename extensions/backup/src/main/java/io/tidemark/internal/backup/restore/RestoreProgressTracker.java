@@ -2,12 +2,12 @@ package io.tidemark.internal.backup.restore;
 
 import io.tidemark.common.BackupProgress;
 import io.tidemark.internal.backup.archive.format.LogRange;
+import io.tidemark.internal.backup.catalog.BackupLogReader;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.decision.BackupChanges;
-import io.tidemark.internal.backup.catalog.BackupLogReader;
-import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;

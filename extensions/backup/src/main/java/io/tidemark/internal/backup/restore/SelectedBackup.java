@@ -1,11 +1,11 @@
 package io.tidemark.internal.backup.restore;
 
 import io.tidemark.common.Backup;
-import io.tidemark.internal.backup.ownership.ClusterLineage;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import io.tidemark.internal.backup.catalog.BackupLogReader;
 import io.tidemark.internal.backup.catalog.BackupManifest;
+import io.tidemark.internal.backup.ownership.ClusterLineage;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;

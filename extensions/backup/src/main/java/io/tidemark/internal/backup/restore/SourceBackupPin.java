@@ -2,9 +2,9 @@ package io.tidemark.internal.backup.restore;
 
 import static java.util.concurrent.TimeUnit.MINUTES;
 
+import io.tidemark.internal.backup.catalog.BackupExpiryConstraints;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
-import io.tidemark.internal.backup.catalog.BackupExpiryConstraints;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import java.util.UUID;
 import java.util.function.BiConsumer;

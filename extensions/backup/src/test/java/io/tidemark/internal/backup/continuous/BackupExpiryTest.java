@@ -3,9 +3,9 @@ package io.tidemark.internal.backup.continuous;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Backup;
+import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.backup.archive.MemoryStore;
 import io.tidemark.internal.backup.archive.store.ObjectStore;
-import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupExpiryConstraints;
 import io.tidemark.internal.backup.catalog.BackupManifest;

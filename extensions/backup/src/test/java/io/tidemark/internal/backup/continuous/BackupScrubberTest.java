@@ -5,11 +5,11 @@ import static io.tidemark.internal.backup.ScriptedCluster.assertContains;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Backup;
-import io.tidemark.internal.backup.archive.MemoryStore;
 import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.backup.StorePort;
-import io.tidemark.internal.backup.context.BackupHealth;
+import io.tidemark.internal.backup.archive.MemoryStore;
 import io.tidemark.internal.backup.catalog.BackupManifest;
+import io.tidemark.internal.backup.context.BackupHealth;
 import io.tidemark.internal.metadata.MetadataImage;
 import java.util.ArrayList;
 import java.util.List;

@@ -10,11 +10,11 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.Compression;
+import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.backup.archive.MemoryStore;
 import io.tidemark.internal.backup.archive.ObjectUpload;
 import io.tidemark.internal.backup.archive.format.ObjectName;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
-import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord;
 import io.tidemark.internal.log.LogEvent;

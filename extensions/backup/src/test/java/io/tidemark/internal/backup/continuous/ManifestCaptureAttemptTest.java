@@ -6,14 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
+import io.tidemark.internal.backup.StubBackupPort;
 import io.tidemark.internal.backup.archive.MemoryStore;
 import io.tidemark.internal.backup.archive.format.LogRange;
-import io.tidemark.internal.backup.StubBackupPort;
+import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.restore.EmptyClusterCheck;
-import io.tidemark.internal.backup.catalog.BackupCatalog;
-import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;

@@ -8,9 +8,9 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
+import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.backup.archive.MemoryStore;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
-import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;

@@ -6,15 +6,15 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
+import io.tidemark.internal.backup.BackupCore;
+import io.tidemark.internal.backup.StubBackupPort;
 import io.tidemark.internal.backup.archive.MemoryStore;
 import io.tidemark.internal.backup.archive.format.LogRange;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
-import io.tidemark.internal.backup.BackupCore;
-import io.tidemark.internal.backup.StubBackupPort;
-import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import io.tidemark.internal.backup.catalog.BackupManifest;
+import io.tidemark.internal.backup.context.BackupSchedules;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.MetadataDecision;

@@ -7,8 +7,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Backup;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.backup.decision.BackupChanges;
 import io.tidemark.internal.backup.catalog.BackupManifest;
+import io.tidemark.internal.backup.decision.BackupChanges;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.controller.decision.ControllerInput;

@@ -11,9 +11,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.internal.backup.archive.ArchiveProgress;
-import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.replication.ReplicaEffect;
 import java.util.List;
 import org.junit.jupiter.api.BeforeEach;

@@ -23,8 +23,8 @@ import io.tidemark.internal.backup.upload.UploadScheduler;
 import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.partition.ScenarioBatches;
+import io.tidemark.internal.record.ParsedBatches;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -1,7 +1,7 @@
 package io.tidemark.management.internal.monitor;
 
-import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.metrics.LatencyHistogram;
+import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.management.internal.status.NodeReport.Disk;
 import java.io.IOException;
 import java.nio.file.FileStore;

@@ -1,9 +1,9 @@
 package io.tidemark.management.internal.status;
 
+import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
-import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.management.internal.status.GroupLag.Position;
 import java.util.ArrayList;
 import java.util.Comparator;

@@ -1,7 +1,7 @@
 package io.tidemark.management.internal.status;
 
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.partition.ReplicaStatus;
+import io.tidemark.internal.protocol.PartitionId;
 import java.util.HashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;

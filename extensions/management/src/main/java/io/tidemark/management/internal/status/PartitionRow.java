@@ -1,10 +1,10 @@
 package io.tidemark.management.internal.status;
 
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.internal.partition.ReplicaStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;

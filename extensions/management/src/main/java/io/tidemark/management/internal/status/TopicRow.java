@@ -2,9 +2,9 @@ package io.tidemark.management.internal.status;
 
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.partition.ReplicaStatus;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;

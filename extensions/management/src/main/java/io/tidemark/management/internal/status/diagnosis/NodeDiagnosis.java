@@ -2,10 +2,10 @@ package io.tidemark.management.internal.status.diagnosis;
 
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
-import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.partition.compaction.CompactionStatus;
+import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.NodeReport;
 import io.tidemark.management.internal.status.QuantityFormatter;
