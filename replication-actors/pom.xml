@@ -94,7 +94,7 @@
            target/pit-reports. CONTRIBUTING.md explains how to read the report. -->
       <id>mutation</id>
       <properties>
-        <mutation.classes>~io\.tidemark\.internal\.(replica(tion)?(\.leader|\.follower)?\.[A-Z]|quorum\.|controller\..*(Election|LogComparison|IsrAlteration)).*</mutation.classes>
+        <mutation.classes>~io\.tidemark\.internal\.((partition|replication)(\.leader|\.follower)?\.[A-Z]|quorum\.|controller\..*(Election|LogComparison|IsrAlteration)).*</mutation.classes>
       </properties>
       <build>
         <plugins>
