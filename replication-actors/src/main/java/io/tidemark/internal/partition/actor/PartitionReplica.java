@@ -106,8 +106,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    * @param broker this node's broker, which forwards requests to the controller
    * @param topicNames returns the name of a partition's topic, or its ID if the name is unknown
    * @param gate checks each request from outside
-   * @param archive null without an object store
-   * @param backups the stores from which replicas are restored
+   * @param backups gives each replica its uploads and its downloads from backups
    */
   public record NodeContext(
       int self,
