@@ -17,7 +17,7 @@ import scala.reflect.ClassTag
  * }}}
  */
 @ApiMayChange
-final class ExternalCalls private (val asJava: machine.ExternalCalls.Chain) {
+final class ExternalCalls private (val asJava: machines.ExternalCalls.Chain) {
 
   /**
    * Adds the function that runs external calls of class `C`, or of every case if `C` is a sealed
@@ -30,19 +30,19 @@ final class ExternalCalls private (val asJava: machine.ExternalCalls.Chain) {
 object ExternalCalls {
 
   /** The empty set of functions, for a state machine type that makes no external calls. */
-  val none: ExternalCalls = new ExternalCalls(machine.ExternalCalls.none())
+  val none: ExternalCalls = new ExternalCalls(machines.ExternalCalls.none())
 
   /** Starts a set of functions with the function for external calls of class `C`. */
   def on[C]: On[C] = none.on[C]
 
   /** Converts implicitly to the Java class, so that you can pass the functions to the test kit. */
-  implicit def toJava(calls: ExternalCalls): machine.ExternalCalls = calls.asJava
+  implicit def toJava(calls: ExternalCalls): machines.ExternalCalls = calls.asJava
 
   /**
    * The intermediate result of `on[C]`. Apply it to the function, and optionally to a retry
    * policy. A `Future` cannot be cancelled, so its work continues after a timeout.
    */
-  final class On[C] private[ExternalCalls] (before: machine.ExternalCalls.Chain) {
+  final class On[C] private[ExternalCalls] (before: machines.ExternalCalls.Chain) {
     def apply[A, R](function: C => Future[A], policy: RetryPolicy = RetryPolicy.defaults)(
         implicit tag: ClassTag[C],
         isCall: C <:< ExternalCall[R],

@@ -19,7 +19,7 @@ import scala.reflect.ClassTag
  *   .onEvent[Added] { (sum, added) => sum + added.n }
  * }}}
  */
-final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
+final class MachineType[E, S] private (val asJava: machines.MachineType[E, S]) {
 
   /** Returns the name that identifies this type in the cluster. */
   def name: String = asJava.name
@@ -48,9 +48,9 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
    * handler has the form `(state, request, failure, effect) => ...`.
    */
   @ApiMayChange
-  def onFailure[C <: machine.Request[_]: ClassTag](
+  def onFailure[C <: machines.Request[_]: ClassTag](
       handler: (S, C, RequestFailure, Effects[E, S]) => EffectBuilder[E, S]): MachineType[E, S] = {
-    val any: machine.ResultHandler[E, S, C, RequestFailure] = handler(_, _, _, _)
+    val any: machines.ResultHandler[E, S, C, RequestFailure] = handler(_, _, _, _)
     forEachCase[C, C](_.onFailure[C](_, any))
   }
 
@@ -112,7 +112,7 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
         isCommand: C <:< Command[M, R],
         stateFits: S <:< M,
         replyFits: A <:< R): MachineType[E, S] = {
-      val any: machine.CommandHandler[E, S, Command[S, R], R] =
+      val any: machines.CommandHandler[E, S, Command[S, R], R] =
         (state, command, effect) => handler(state, command.asInstanceOf[C], effect).asInstanceOf[Effect[E, S, R]]
       forEachCase[C, Command[S, R]](_.onCommand[R, Command[S, R]](_, any))
     }
@@ -129,7 +129,7 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
         _.onQuery[R, Query[S, R]](_, (state: S, query: Query[S, R]) => answerFits(handler(state, query.asInstanceOf[Q]))))
   }
 
-  private def forEachCase[T, As](add: (machine.MachineType[E, S], Class[As]) => machine.MachineType[E, S])(
+  private def forEachCase[T, As](add: (machines.MachineType[E, S], Class[As]) => machines.MachineType[E, S])(
       implicit tag: ClassTag[T]): MachineType[E, S] =
     new MachineType(ScalaTypes.casesOf(tag.runtimeClass).map(_.asInstanceOf[Class[As]]).foldLeft(asJava)(add))
 }
@@ -137,10 +137,10 @@ final class MachineType[E, S] private (val asJava: machine.MachineType[E, S]) {
 object MachineType {
 
   /** Creates a type without handlers. Each state machine has the state `empty` before its first event. */
-  def apply[E, S](name: String, empty: S): MachineType[E, S] = new MachineType(machine.MachineType.of[E, S](name, empty))
+  def apply[E, S](name: String, empty: S): MachineType[E, S] = new MachineType(machines.MachineType.of[E, S](name, empty))
 
   /** Converts implicitly to the Java class, so that you can pass the type to `send` and to the test kit. */
-  implicit def toJava[E, S](machineType: MachineType[E, S]): machine.MachineType[E, S] = machineType.asJava
+  implicit def toJava[E, S](machineType: MachineType[E, S]): machines.MachineType[E, S] = machineType.asJava
 
   /** The intermediate result of `onResult[C]`, which you apply to the result's handler. */
   final class OnResult[E, S, C] private[MachineType] (private[MachineType] val before: MachineType[E, S])
@@ -149,11 +149,11 @@ object MachineType {
    * Accepts the handler for `onResult[C]`. It is an implicit class so that the compiler infers the
    * result's type before it checks the handler.
    */
-  implicit final class OnTypedResult[E, S, C, R](on: OnResult[E, S, C])(implicit isRequest: C <:< machine.Request[R]) {
+  implicit final class OnTypedResult[E, S, C, R](on: OnResult[E, S, C])(implicit isRequest: C <:< machines.Request[R]) {
     def apply(handler: (S, C, R, Effects[E, S]) => EffectBuilder[E, S])(implicit tag: ClassTag[C]): MachineType[E, S] = {
-      val any: machine.ResultHandler[E, S, machine.Request[R], R] =
+      val any: machines.ResultHandler[E, S, machines.Request[R], R] =
         (state, request, result, effect) => handler(state, request.asInstanceOf[C], result, effect)
-      on.before.forEachCase[C, machine.Request[R]](_.onResult[R, machine.Request[R]](_, any))
+      on.before.forEachCase[C, machines.Request[R]](_.onResult[R, machines.Request[R]](_, any))
     }
   }
 }

@@ -17,7 +17,7 @@ import scala.jdk.OptionConverters._
  * The entry point for starting and calling replicated state machines. See
  * `io.tidemark.machines.Machines` for the full contract.
  */
-final class Machines private (val asJava: machine.Machines) {
+final class Machines private (val asJava: machines.Machines) {
 
   /**
    * Starts a state machine type, with the functions that run its external calls. Call this method
@@ -39,24 +39,24 @@ final class Machines private (val asJava: machine.Machines) {
 object Machines {
 
   /** Returns the entry point of the node in this actor system, and starts the node if necessary. */
-  def apply(system: ClassicActorSystemProvider): Machines = new Machines(machine.Machines.get(system))
+  def apply(system: ClassicActorSystemProvider): Machines = new Machines(machines.Machines.get(system))
 
   /**
    * Creates a client that calls state machines from outside the cluster. `bootstrap` lists the
    * client ports of some nodes as `host:port`.
    */
   def connect(system: ClassicActorSystemProvider, bootstrap: Iterable[String]): Machines =
-    new Machines(machine.Machines.connect(system, bootstrap.toList.asJava))
+    new Machines(machines.Machines.connect(system, bootstrap.toList.asJava))
 }
 
 /**
  * Administers the timers of one state machine type whose commands have failed. See
  * `io.tidemark.machines.ParkedWork` for the full contract.
  */
-final class ParkedWork private[scaladsl] (val asJava: machine.ParkedWork) {
+final class ParkedWork private[scaladsl] (val asJava: machines.ParkedWork) {
 
   /** Lists the work that is currently parked. */
-  def list(): Future[Seq[machine.ParkedWorkItem]] = asJava.list().futureOf(_.asScala.toSeq)
+  def list(): Future[Seq[machines.ParkedWorkItem]] = asJava.list().futureOf(_.asScala.toSeq)
 
   /** Retries a parked timer. The result is false if there is no such timer. */
   def retry(machineId: String, key: String): Future[Boolean] = asJava.retry(machineId, key).futureOf(_.booleanValue)
@@ -73,7 +73,7 @@ final class ParkedWork private[scaladsl] (val asJava: machine.ParkedWork) {
  * Gives access to all state machines of one type. See `io.tidemark.machines.MachineSet` for the full
  * contract.
  */
-final class MachineSet[E, S] private[scaladsl] (val asJava: machine.MachineSet[E, S]) {
+final class MachineSet[E, S] private[scaladsl] (val asJava: machines.MachineSet[E, S]) {
 
   /** Returns a reference to the state machine with this ID, which does not have to be created first. */
   def refFor(id: String): MachineRef[S] = new MachineRef(asJava.refFor(id))
@@ -101,7 +101,7 @@ final class MachineSet[E, S] private[scaladsl] (val asJava: machine.MachineSet[E
  * Sends commands and queries to one state machine, on whichever node it runs. Failed requests are
  * reported as `MachineException`. See `io.tidemark.machines.MachineRef` for the full contract.
  */
-final class MachineRef[S] private[scaladsl] (val asJava: machine.MachineRef[S]) {
+final class MachineRef[S] private[scaladsl] (val asJava: machines.MachineRef[S]) {
 
   /** Returns the state machine's ID. */
   def id: String = asJava.id

@@ -12,7 +12,7 @@ import scala.reflect.ClassTag
  * SchemaChange.toVersion(2).renameField[Paid]("amount", "cents").addField[Account]("points", 0L)
  * }}}
  */
-final class SchemaChange private (val asJava: machine.SchemaChange) {
+final class SchemaChange private (val asJava: machines.SchemaChange) {
 
   /** Declares a new field of `T`, which has the value `initial` when older data is read. */
   def addField[T: ClassTag](name: String, initial: Any): SchemaChange = new SchemaChange(asJava.addField(of[T], name, initial))
@@ -46,5 +46,5 @@ final class SchemaChange private (val asJava: machine.SchemaChange) {
 object SchemaChange {
 
   /** Starts describing the changes that lead to the given version. */
-  def toVersion(version: Int): SchemaChange = new SchemaChange(machine.SchemaChange.toVersion(version))
+  def toVersion(version: Int): SchemaChange = new SchemaChange(machines.SchemaChange.toVersion(version))
 }

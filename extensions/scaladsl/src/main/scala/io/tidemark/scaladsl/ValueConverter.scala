@@ -11,14 +11,14 @@ import scala.reflect.ClassTag
  * machineType.withConverter(ValueConverter[Regex, String](_.regex, _.r))
  * }}}
  */
-final class ValueConverter private (val asJava: machine.ValueConverter[Any, Any])
+final class ValueConverter private (val asJava: machines.ValueConverter[Any, Any])
 
 object ValueConverter {
 
   /** Creates a converter that stores `T` and its subclasses as `S`. Both functions must be deterministic. */
   def apply[T, S](toStored: T => S, fromStored: S => T)(implicit used: ClassTag[T], stored: ClassTag[S]): ValueConverter =
     new ValueConverter(
-      machine.ValueConverter.of[Any, Any](
+      machines.ValueConverter.of[Any, Any](
         used.runtimeClass.asInstanceOf[Class[Any]],
         stored.runtimeClass.asInstanceOf[Class[Any]],
         (value: Any) => toStored(value.asInstanceOf[T]),

@@ -20,16 +20,16 @@ package object scaladsl {
   /** Converts Scala durations implicitly, so that you can pass `5.seconds` to settings and timers. */
   implicit def tidemarkDuration(duration: FiniteDuration): java.time.Duration = duration.toJava
 
-  type Command[S, R] = machine.Command[S, R]
-  type Query[S, R] = machine.Query[S, R]
-  type ExternalCall[R] = machine.ExternalCall[R]
-  type CallAttempt = machine.CallAttempt
-  type RequestFailure = machine.RequestFailure
-  type RetryPolicy = machine.RetryPolicy
-  type EffectBuilder[E, S] = machine.Effect.Builder[E, S]
-  type Effect[E, S, R] = machine.Effect[E, S, R]
-  type Effects[E, S] = machine.Effects[E, S]
-  type MachineException = machine.MachineException
+  type Command[S, R] = machines.Command[S, R]
+  type Query[S, R] = machines.Query[S, R]
+  type ExternalCall[R] = machines.ExternalCall[R]
+  type CallAttempt = machines.CallAttempt
+  type RequestFailure = machines.RequestFailure
+  type RetryPolicy = machines.RetryPolicy
+  type EffectBuilder[E, S] = machines.Effect.Builder[E, S]
+  type Effect[E, S, R] = machines.Effect[E, S, R]
+  type Effects[E, S] = machines.Effects[E, S]
+  type MachineException = machines.MachineException
 
   type CommittableMessage[K, V] = client.CommittableMessage[K, V]
   type CommittableOffset = client.CommittableOffset
@@ -150,6 +150,6 @@ package object scaladsl {
 
   /** The starting point for a retry policy, as in `RetryPolicy.defaults.withMaxAttempts(5)`. */
   object RetryPolicy {
-    def defaults: machine.RetryPolicy = machine.RetryPolicy.defaults()
+    def defaults: machines.RetryPolicy = machines.RetryPolicy.defaults()
   }
 }
