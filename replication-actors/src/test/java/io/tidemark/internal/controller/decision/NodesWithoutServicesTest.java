@@ -243,7 +243,7 @@ class NodesWithoutServicesTest {
     cluster.reportCrash(node);
     start(node, hasServices);
     cluster.compareEqualLogs(IntStream.rangeClosed(1, nodeCount).toArray());
-    cluster.catchUp();
+    IntStream.rangeClosed(1, nodeCount).forEach(this::joinIsrs);
   }
 
   private int[] unfencedNodes() {
