@@ -34,7 +34,7 @@ class WithoutBackupModuleTest {
   private Config config(Map<String, ?> settings) {
     Map<String, ?> node =
         Map.of(
-            "akka.remote.artery.canonical.port", 0,
+            "akka.remote.artery.canonical", Map.of("hostname", "127.0.0.1", "port", 0),
             "tidemark.broker.id", 1,
             "tidemark.ports", Map.of("client", 0, "data", 0, "liveness", 0),
             "tidemark.storage.directory", dir.toString(),
@@ -42,7 +42,7 @@ class WithoutBackupModuleTest {
     return ConfigFactory.load(
         ConfigFactory.parseMap(settings)
             .withFallback(ConfigFactory.parseMap(node))
-            .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf")));
+            .withFallback(ConfigFactory.parseResources("tidemark-node.conf")));
   }
 
   private Tidemark start(Map<String, ?> settings) {

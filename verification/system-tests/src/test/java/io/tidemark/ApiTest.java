@@ -224,8 +224,14 @@ class ApiTest {
   private static List<Path> foldersOf(String name) {
     return ProjectTree.modules().stream()
         .map(module -> module.folder().resolve("src/main/java/" + name.replace('.', '/')))
-        .filter(Files::isDirectory)
+        .filter(ApiTest::hasSources)
         .toList();
+  }
+
+  /** A folder that has only subpackages is not a package itself. */
+  private static boolean hasSources(Path folder) {
+    String[] sources = folder.toFile().list((parent, name) -> name.endsWith(".java"));
+    return sources != null && sources.length > 0;
   }
 
   private static List<Path> list(Path folder) throws IOException {

@@ -171,7 +171,10 @@ class ArchitectureTest {
   void only_the_servers_actor_packages_use_akka_clocks_threads_or_io() {
     // The replicated journal has a test of its own below.
     Stream<JavaClass> cores =
-        server().filter(it -> !isInActorPackage(it) && !isBelow(it, "internal.entityjournal"));
+        server()
+            .filter(it -> !isInActorPackage(it) && !isBelow(it, "internal.entityjournal"))
+            // It saves and loads its index through the streams of a file that its caller opens.
+            .filter(it -> !isBelow(it, "internal.stream"));
 
     assertEquals(Set.of(), impurities(cores));
   }

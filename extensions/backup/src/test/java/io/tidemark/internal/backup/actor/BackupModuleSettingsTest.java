@@ -15,6 +15,7 @@ class BackupModuleSettingsTest {
     Config node =
         ConfigFactory.parseString(
             """
+            akka.remote.artery.canonical.hostname = "127.0.0.1"
             tidemark.broker.id = 1
             tidemark.controller.voters = ["127.0.0.1:2552"]
             tidemark.storage.directory = data
@@ -23,7 +24,7 @@ class BackupModuleSettingsTest {
         ConfigFactory.load(
             ConfigFactory.parseString(settings)
                 .withFallback(node)
-                .withFallback(ConfigFactory.parseResources("tidemark-standalone.conf"))));
+                .withFallback(ConfigFactory.parseResources("tidemark-node.conf"))));
   }
 
   @Test
