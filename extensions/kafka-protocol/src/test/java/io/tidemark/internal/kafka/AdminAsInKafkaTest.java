@@ -10,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNotNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.util.List;
 import java.util.Map;
@@ -156,6 +157,7 @@ class AdminAsInKafkaTest {
       })
   void a_setting_that_asks_for_tiered_storage_is_rejected_for_new_and_existing_topics(
       String setting) throws Exception {
+    assumeFalse(ThreeBrokers.isKafka(), "Kafka has tiered storage");
     String[] nameAndValue = setting.split("=");
     KafkaFuture<Void> change =
         alter(BROKERS.topic(1), OpType.SET, nameAndValue[0], nameAndValue[1]);
