@@ -10,6 +10,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.GroupException;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
@@ -74,6 +75,7 @@ class MissingServicesTest {
             .runWith(Sink.ignore(), system);
 
     assertNamesTheDependency(failureOf(consumed));
+    assertThat(failureOf(consumed)).isInstanceOf(GroupException.class);
   }
 
   @Test

@@ -127,6 +127,7 @@ final class MissingBackups implements NodeBackups {
     }
 
     private void turnOff() {
+      LOG.warn("Backups stop: {}", adviceFor("is the active controller but cannot take backups"));
       MetadataDecision change =
           changes -> {
             changes.add(new MetadataRecord.BackupsChanged(BackupStatus.OFF));

@@ -7,6 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatCode;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.client.BackupAdmin;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.RestoreOptions;
@@ -18,11 +21,13 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Rolling deployments add the backup module to a cluster, forget it on one node, and remove it. */
 @Tag("long")
@@ -32,6 +37,10 @@ class MixedBackupNodesTest {
   private static final Map<String, String> WITHOUT_MODULE = Map.of("tidemark.modules.backup", "");
   private static final int PARTITIONS = 3;
   private static final int RECORDS = 30;
+  private static final Logger ROOT_LOGGER =
+      (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+
+  private final ListAppender<ILoggingEvent> log = new ListAppender<>();
 
   @TempDir private Path dir;
 
@@ -43,6 +52,7 @@ class MixedBackupNodesTest {
 
   @AfterEach
   void stop() {
+    ROOT_LOGGER.detachAppender(log);
     cluster.close();
   }
 
@@ -96,6 +106,9 @@ class MixedBackupNodesTest {
   void a_controller_without_the_module_rejects_backups_and_the_other_nodes_report_it() {
     startWithOrders(withModule());
     takeBackup();
+    log.list = new CopyOnWriteArrayList<>();
+    log.start();
+    ROOT_LOGGER.addAppender(log);
     redeploy(IDS, WITHOUT_MODULE);
     List<Integer> others = otherNodesThan(controller());
 
@@ -104,6 +117,12 @@ class MixedBackupNodesTest {
     assertThatThrownBy(() -> await(backups().take(progress -> {})))
         .hasMessageContaining(DEPENDENCY);
     others.forEach(node -> awaitProblem(node, "the controller has no tidemark.backup.url"));
+    cluster.awaitAssert(
+        () ->
+            assertThat(log.list)
+                .extracting(ILoggingEvent::getFormattedMessage)
+                .anyMatch(line -> line.startsWith("Backups stop") && line.contains(DEPENDENCY))
+                .anyMatch(line -> line.contains("backups do not work")));
     orders.assertAllStoredInOrder();
     await(cluster.client().admin().deleteTopic("orders"));
   }

@@ -362,7 +362,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private Behavior<Command> onMetadataReceived(MetadataReceived described) {
     TopicDescribed topic = described.topic();
     if (topic.error() != ErrorCode.NONE) {
-      failStream(new TopicException(topic.error(), topic.topic(), topic.explainError()));
+      failStream(
+          TopicName.GROUPS.equals(topic.topic())
+              ? new GroupException(topic.error(), groupId, topic.explainError())
+              : new TopicException(topic.error(), topic.topic(), topic.explainError()));
       return this;
     }
     String topicName = requireNonNull(topic.topic(), "a consumer's metadata requests name a topic");

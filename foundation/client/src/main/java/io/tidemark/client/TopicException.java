@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  *       ErrorCode#KAFKA_STORAGE_ERROR}
  *   <li>Missing permissions: {@link ErrorCode#TOPIC_AUTHORIZATION_FAILED}, {@link
  *       ErrorCode#CLUSTER_AUTHORIZATION_FAILED}
+ *   <li>A missing dependency, when groups are listed: {@link ErrorCode#SERVICES_MISSING}
  *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#BROKER_NOT_AVAILABLE},
  *       {@link ErrorCode#RESTORING}, {@link ErrorCode#CLIENT_CLOSED}
  * </ul>

@@ -188,7 +188,15 @@ public final class LogComparisonElections {
     }
     uncleanElectionRequests.remove(partition);
 
-    if (reason == Reason.COMPLETE_REPLICA_IS_LIVE) {
+    if (reason == Reason.COMPLETE_REPLICA_IS_LIVE
+        && allResponded
+        && logs.furthestComplete(election::mayLead).isEmpty()) {
+      // Polling resumes when a node restarts, perhaps with the services.
+      stopPolling(partition);
+      String message =
+          "%s stays offline, because only nodes without the dependency tidemark-services have all its records. Add it to them. %s";
+      effects.add(new Warn(message.formatted(image.nameOf(partition), logs.describe())));
+    } else if (reason == Reason.COMPLETE_REPLICA_IS_LIVE) {
       electCleanly(partition, logs, changes, effects);
     } else if (reason != Reason.QUORUM_WAS_RECOVERED
         || hasLogFromBeforeRecovery(logs, image)

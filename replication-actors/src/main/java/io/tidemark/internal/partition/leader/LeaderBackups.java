@@ -173,7 +173,8 @@ public final class LeaderBackups {
   private UploadProgress uploadProgress() {
     long logStart = writer.log().startOffset();
     if (uploads == null) {
-      String failure = "broker %s has no store; set tidemark.backup.url on all nodes";
+      String failure =
+          "broker %s has no store; give all nodes tidemark.backup.url and the dependency tidemark-backup";
       return new UploadProgress(logStart, 0, failure.formatted(leader.self()));
     }
     return new UploadProgress(

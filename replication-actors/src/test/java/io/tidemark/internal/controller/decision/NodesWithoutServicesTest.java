@@ -108,6 +108,9 @@ class NodesWithoutServicesTest {
     start(2, /* hasServices= */ true);
     cluster.run(15 * SECOND, 1, 2, 3);
     assertThat(groupPartitions()).allMatch(it -> it.leader() == NO_LEADER);
+    assertThat(cluster.warnings)
+        .hasSize(PARTITIONS)
+        .allMatch(it -> it.contains("tidemark-services"));
 
     cluster.reportCrash(1);
     start(1, /* hasServices= */ true);

@@ -17,11 +17,13 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Opens the object store that a node uses for backups.
@@ -33,6 +35,7 @@ import org.jspecify.annotations.Nullable;
  * the other way round, because backups would then be incomplete or missing.
  */
 final class ObjectStoreConnector implements FencedObjectStore.Host {
+  private static final Logger LOG = EscapingLogger.of(ObjectStoreConnector.class);
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
   private static final String TASK_NAME = "The backup";
 
@@ -61,6 +64,8 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
   private volatile long lastAnnouncedTerm;
 
   private volatile boolean hadMismatch;
+
+  private volatile boolean hasLoggedMismatch;
   private volatile long leaseExpiryMs = Long.MIN_VALUE;
 
   ObjectStoreConnector(NodeContext node, BackupModuleSettings moduleSettings) {
@@ -129,16 +134,20 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
     // Report only a mismatch that two checks in a row have seen, because a new controller needs a
     // moment to publish its setting.
     if (hasMismatch && hadMismatch) {
-      BackgroundFailures.get(system)
-          .report(
-              TASK_NAME,
-              (store == null
-                      ? "this node has no tidemark.backup.url, so it uploads nothing"
-                      : "the controller has no tidemark.backup.url, so it takes no backups")
-                  + ". Give all nodes the same setting, and the dependency tidemark-backup");
+      String problem =
+          (store == null
+                  ? "this node has no tidemark.backup.url, so it uploads nothing"
+                  : "the controller has no tidemark.backup.url, so it takes no backups")
+              + ". Give all nodes the same setting, and the dependency tidemark-backup";
+      BackgroundFailures.get(system).report(TASK_NAME, problem);
+      // Only the optional module for management shows the report.
+      if (!hasLoggedMismatch) {
+        LOG.warn("Node {} finds that backups do not work: {}", settings.brokerId(), problem);
+      }
     } else {
       BackgroundFailures.get(system).clear(TASK_NAME);
     }
+    hasLoggedMismatch = hasMismatch && hadMismatch;
     hadMismatch = hasMismatch;
   }
 
