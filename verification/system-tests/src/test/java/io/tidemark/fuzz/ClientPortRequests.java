@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ClientMessageCodec;
 import io.tidemark.internal.wire.DataMessageCodec;
@@ -37,7 +38,8 @@ record ClientPortRequests(FieldValues values, Class<?> leaf, ByteBuffer batches)
 
   /** The bytes that open a connection without TLS and secrets. */
   static byte[] greeting() {
-    ByteBuffer hello = ByteBuffer.allocate(27).put("tide\2".getBytes(UTF_8));
+    ByteBuffer hello = ByteBuffer.allocate(27).put("tide".getBytes(UTF_8));
+    hello.put((byte) BuildVersion.CURRENT.maxLevel());
     return frame(0, hello.putInt(6).put("client".getBytes(UTF_8)).clear());
   }
 

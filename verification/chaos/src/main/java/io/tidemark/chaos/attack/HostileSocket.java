@@ -3,6 +3,7 @@ package io.tidemark.chaos.attack;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.version.BuildVersion;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;
@@ -76,7 +77,8 @@ final class HostileSocket implements AutoCloseable {
   }
 
   static byte[] helloFrame(PortKind port, String claimedName) {
-    ByteBuffer body = ByteBuffer.allocate(1_000).put("tide\2".getBytes(UTF_8));
+    ByteBuffer body = ByteBuffer.allocate(1_000).put("tide".getBytes(UTF_8));
+    body.put((byte) BuildVersion.CURRENT.maxLevel());
     for (String text : List.of(port.toString(), claimedName, "", "nonce")) {
       body.putInt(text.length()).put(text.getBytes(UTF_8));
     }
