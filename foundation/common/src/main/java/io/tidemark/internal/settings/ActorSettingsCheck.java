@@ -70,6 +70,8 @@ public final class ActorSettingsCheck implements SettingsCheck {
           reader.getOneOf(path, List.of("off", "warn", "fail", "repair-by-discard-old"));
         } else if (path.startsWith("tidemark.control-messages.")) {
           reader.checkClass(path, classLoader);
+        } else if (path.startsWith("tidemark.modules.")) {
+          reader.checkClass(path, classLoader, "");
         }
       }
     }
