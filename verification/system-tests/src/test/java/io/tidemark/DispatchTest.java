@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.ForwardedRequest;
@@ -39,7 +40,8 @@ class DispatchTest {
           SessionResponse.class,
           BackupRequest.class,
           BackupResponse.class,
-          ReplicaEffect.Maintenance.class);
+          ReplicaEffect.Maintenance.class,
+          ReplicaInput.Maintenance.class);
 
   /**
    * A class that handles only some kinds of a sealed type.
@@ -279,6 +281,12 @@ class DispatchTest {
                   + " FetchProducerIdsRequest PushHighWatermarkRequest"),
           new Exemption(
               "ReplicaCore ReplicaRole", "it compares the idle roles by identity", "Idle"),
+          new Exemption(
+              "ReplicaMaintenance ReplicaRole", "an idle replica has no background work", "Idle"),
+          new Exemption(
+              "LogMaintenance Maintenance",
+              "ReplicaBackups executes the others",
+              "ReadBackup UploadTask"),
           new Exemption(
               "RequestGate GroupRequest",
               "the others name no topics",
