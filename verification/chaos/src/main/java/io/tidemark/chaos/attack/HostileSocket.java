@@ -83,7 +83,7 @@ final class HostileSocket implements AutoCloseable {
       body.putInt(text.length()).put(text.getBytes(UTF_8));
     }
     // The lowest version comes last, and the proof of a secret covers it.
-    return frame(HELLO, body.put((byte) 2).flip());
+    return frame(HELLO, body.put((byte) BuildVersion.CURRENT.minLevel()).flip());
   }
 
   /** Starts TLS with a client certificate, and sends the first handshake frame. */
