@@ -15,30 +15,29 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  # Finds the shares in the sources, so that the matrix cannot miss a new one.
-  shares:
+  # Takes the checks from the script, so that the matrix cannot miss a new one.
+  checks:
     runs-on: ubuntu-latest
     timeout-minutes: 5
     outputs:
-      arguments: ${{ steps.list.outputs.arguments }}
+      names: ${{ steps.list.outputs.names }}
     steps:
       - uses: actions/checkout@v4
         with:
           persist-credentials: false
       - id: list
         run: |
-          arguments=$(.ci/run shares | jq -Rcn '["no-share", "only " + inputs]')
-          echo "arguments=$arguments" >>"$GITHUB_OUTPUT"
+          names=$(.ci/run plan | cut -d' ' -f1 | jq -Rcn '[inputs]')
+          echo "names=$names" >>"$GITHUB_OUTPUT"
 
-  # One job for each share of the longest tests, and one for everything else.
   test:
-    needs: shares
+    needs: checks
     runs-on: ubuntu-latest
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        arguments: ${{ fromJSON(needs.shares.outputs.arguments) }}
+        check: ${{ fromJSON(needs.checks.outputs.names) }}
     steps:
       - uses: actions/checkout@v4
         with:
@@ -48,43 +47,19 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          # The last one is the default. .ci/run finds the other in JAVA_HOME_25_X64.
-          java-version: |
-            25
-            17
+          java-version: 17
           cache: maven
-      # .ci/run installs sbt and Gradle with it.
-      - if: matrix.arguments == 'only share-build-tools' || matrix.arguments == 'only share-tested-versions'
-        uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run ${{ matrix.arguments }}
+      # .ci/run installs newer JDKs, sbt, Gradle and an S3 server with it.
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run ${{ matrix.check }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-output ${{ matrix.arguments }}
+          name: test-output ${{ matrix.check }}
           path: |
             **/target/surefire-reports
             **/target/multi-jvm
             verification/system-tests/target/runs
-
-  # The README's two commands, as a user of a newer JDK runs them.
-  newer-jdks:
-    runs-on: ubuntu-latest
-    timeout-minutes: 30
-    strategy:
-      fail-fast: false
-      matrix:
-        java: [21, 25]
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - uses: actions/setup-java@v4
-        with:
-          distribution: temurin
-          java-version: ${{ matrix.java }}
-          cache: maven
-      - run: bin/tidemark demo
-      - run: mvn -B verify
 
   # A node writes, restarts and reads on the systems that are supported for development.
   other-systems:
