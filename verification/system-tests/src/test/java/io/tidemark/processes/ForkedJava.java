@@ -57,12 +57,16 @@ public final class ForkedJava {
    * test has made it, because making it takes longer than a single multi-JVM test saves.
    */
   public static List<String> tests() throws IOException, InterruptedException {
-    if (!isCurrent()) {
-      return JavaCommand.likeThisJvm();
+    List<String> command;
+    if (isCurrent()) {
+      String all = System.getProperty("java.class.path");
+      command = production();
+      command.add(command.remove(command.size() - 1) + File.pathSeparator + all);
+    } else {
+      command = JavaCommand.likeThisJvm();
     }
-    String all = System.getProperty("java.class.path");
-    List<String> command = production();
-    command.add(command.remove(command.size() - 1) + File.pathSeparator + all);
+    // A test's application may lack the includes, and a busy host needs more than Akka's 5 s.
+    command.add(1, "-Dakka.logger-startup-timeout=60s");
     return command;
   }
 
