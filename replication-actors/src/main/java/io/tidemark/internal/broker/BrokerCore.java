@@ -14,6 +14,7 @@ import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.partition.model.ReplicaNotice;
+import io.tidemark.internal.partition.model.WaitingReplica;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -31,9 +32,13 @@ import io.tidemark.internal.wire.BrokerMessage.TopicsListed;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -97,6 +102,7 @@ public final class BrokerCore {
   private final ControllerRequestForwarder forwarder;
   private final BrokerMetadataCache metadataCache = new BrokerMetadataCache();
   private final ReadinessReporter readiness;
+  private final StalledReplicaReporter stalls;
   private final BrokerTickSchedule ticks = new BrokerTickSchedule();
   private final DeletedTopicNames deletedTopics = new DeletedTopicNames();
 
@@ -135,6 +141,7 @@ public final class BrokerCore {
     this.logFailures = new LogFailureTracker(self);
     this.repairs = new DamagedLogRepairer(self, setup.quarantined());
     this.diskHealth = new DiskHealthMonitor(self, MILLISECONDS.toNanos(setup.flushTimeMaxMs()));
+    this.stalls = new StalledReplicaReporter(self);
     this.forwarder = new ControllerRequestForwarder(requestIds);
     this.readiness = new ReadinessReporter(self, voterCount);
   }
@@ -313,6 +320,29 @@ public final class BrokerCore {
     views.completeRemoval(partition);
     logFailures.remove(partition);
     repairs.handleReplicaRemoved(partition, effects);
+  }
+
+  /**
+   * Returns a warning about replicas that make no progress, if one is due. Call this on each tick.
+   * Replicas whose logs have failed are left out, because their failures have been logged.
+   *
+   * @param findWaiting returns what a replica is waiting for, or null if it is serving
+   */
+  public Optional<String> checkForStalledReplicas(
+      Function<PartitionId, @Nullable WaitingReplica> findWaiting, long nowNanos) {
+    if (!stalls.isCheckDue(nowNanos) || isShutDown()) {
+      return Optional.empty();
+    }
+    // Without a current registration, the broker starts no replica and sends none its metadata.
+    boolean isRegistered = views.isCurrent(image, brokerEpoch());
+    Map<PartitionId, WaitingReplica> waiting = new LinkedHashMap<>();
+    for (PartitionId partition : image.partitionsOn(brokerId())) {
+      WaitingReplica replica = findWaiting.apply(partition);
+      if (replica != null && offlineReasonOf(partition) == null) {
+        waiting.put(partition, isRegistered ? replica : WaitingReplica.UNREGISTERED);
+      }
+    }
+    return stalls.check(waiting, image, nowNanos);
   }
 
   // Registration, heartbeats and controlled shutdown

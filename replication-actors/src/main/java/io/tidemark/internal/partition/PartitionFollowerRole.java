@@ -18,6 +18,8 @@ import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.replication.LogResponses;
 import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.ReplicaWait;
+import io.tidemark.internal.replication.ReplicaWait.Stage;
 import io.tidemark.internal.replication.follower.FollowerCore;
 import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
@@ -194,6 +196,13 @@ final class PartitionFollowerRole implements ReplicaRole.Active {
   @Override
   public long highWatermark() {
     return follower.highWatermark();
+  }
+
+  @Nullable ReplicaWait waitsFor() {
+    ReplicaWait wait = follower.waitsFor();
+    // To the follower, records that were dropped for lack of space look like throttled ones.
+    boolean lacksSpace = wait != null && wait.stage() == Stage.THROTTLE && !hasDiskSpace();
+    return lacksSpace ? ReplicaWait.of(Stage.DISK_SPACE) : wait;
   }
 
   FollowerCore follower() {

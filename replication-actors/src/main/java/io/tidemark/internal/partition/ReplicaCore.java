@@ -41,6 +41,8 @@ import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaStep;
+import io.tidemark.internal.replication.ReplicaWait;
+import io.tidemark.internal.replication.ReplicaWait.Stage;
 import io.tidemark.internal.replication.follower.FollowerCore;
 import io.tidemark.internal.replication.follower.FollowerIdentity;
 import io.tidemark.internal.replication.leader.FollowerProgress;
@@ -650,6 +652,26 @@ public final class ReplicaCore {
             log.startOffset(),
             log.endOffset(),
             epochs));
+  }
+
+  /**
+   * Returns what this replica is waiting for, or null if it leads, is an in-sync follower, has
+   * stopped, or is restoring a backup, whose progress the controller reports.
+   */
+  public @Nullable ReplicaWait waitsFor() {
+    if (role instanceof PartitionFollowerRole followerRole) {
+      return followerRole.waitsFor();
+    }
+    if (role == Idle.AWAITING_WRITE || (role instanceof PartitionLeaderRole && !isLeader())) {
+      return ReplicaWait.of(Stage.DISK_WRITE);
+    }
+    if (role != Idle.UNATTACHED) {
+      return null;
+    }
+    if (writer == null) {
+      return ReplicaWait.of(Stage.LOG_RECOVERY);
+    }
+    return ReplicaWait.of(view == null ? Stage.METADATA : Stage.LEADER_ELECTION);
   }
 
   /** Returns whether this replica keeps committed records that its leader lacks. */

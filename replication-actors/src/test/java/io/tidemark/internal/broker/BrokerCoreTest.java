@@ -13,6 +13,7 @@ import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TwoFeatureLevels;
+import io.tidemark.internal.partition.actor.LocalReplicas;
 import io.tidemark.internal.partition.model.ReplicaNotice;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -469,5 +470,23 @@ class BrokerCoreTest {
         .contains(
             BrokerEffect.Report.error("the controller rejects this broker: it cannot grow yet"))
         .noneMatch(BrokerEffect.RegistrationRejected.class::isInstance);
+  }
+
+  @Test
+  void a_replica_that_is_never_started_is_reported_as_stalled_but_one_whose_log_failed_is_not() {
+    handle(
+        new ReplicaNotice.ReplicaFailed(
+            BAD, /* ledEpoch= */ 1, "a bit flipped", /* damaged= */ false));
+    List<String> warnings = new ArrayList<>();
+
+    for (; now <= 30_000 * MS; now += BrokerCore.TICK_NANOS) {
+      core.checkForStalledReplicas(new LocalReplicas()::findWaiting, now).ifPresent(warnings::add);
+    }
+
+    assertThat(warnings)
+        .singleElement()
+        .asString()
+        .contains("Waiting for Cluster Sharding to start the replica")
+        .endsWith("partition 1 of topic 'orders' (led by broker 3).");
   }
 }

@@ -6,6 +6,7 @@ import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.partition.leader.ProduceValidation;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;
+import io.tidemark.internal.partition.model.WaitingReplica;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
@@ -15,6 +16,7 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.replication.ReplicaWait;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.List;
 import java.util.Map;
@@ -274,6 +276,16 @@ public final class LocalReplicas {
     RunningReplica replica = running.get(partition);
     return (replica == null ? new ReplicaOffsets() : replica.offsets())
         .status(partition, failure, damaged);
+  }
+
+  /** Returns what the partition's replica is waiting for, or null if it is serving. */
+  public @Nullable WaitingReplica findWaiting(PartitionId partition) {
+    RunningReplica replica = running.get(partition);
+    if (replica == null) {
+      return WaitingReplica.NOT_STARTED;
+    }
+    ReplicaWait wait = replica.offsets().waitsFor();
+    return wait == null ? null : new WaitingReplica(wait, replica.offsets().endOffset());
   }
 
   /**

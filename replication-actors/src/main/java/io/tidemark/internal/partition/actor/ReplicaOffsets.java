@@ -8,6 +8,7 @@ import io.tidemark.internal.partition.ReplicaCore;
 import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.partition.compaction.CompactionStatus;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replication.ReplicaWait;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
@@ -30,6 +31,8 @@ final class ReplicaOffsets {
       new AtomicReference<>(CompactionStatus.NONE);
 
   private final AtomicReference<@Nullable String> archiveFailure = new AtomicReference<>();
+  private final AtomicReference<@Nullable ReplicaWait> waitsFor =
+      new AtomicReference<>(ReplicaWait.of(ReplicaWait.Stage.LOG_RECOVERY));
   private final AtomicInteger lastLedEpoch = new AtomicInteger(-1);
   private final AtomicLong followersLagSinceNanos = new AtomicLong(Long.MAX_VALUE);
 
@@ -47,11 +50,20 @@ final class ReplicaOffsets {
     return lastLedEpoch.get();
   }
 
+  @Nullable ReplicaWait waitsFor() {
+    return waitsFor.getAcquire();
+  }
+
+  long endOffset() {
+    return endOffset.get();
+  }
+
   /** Publishes the core's current values. Only the replica's actor calls this. */
   void update(ReplicaCore core) {
     if (core.isLeader()) {
       lastLedEpoch.setRelease(core.leaderEpoch());
     }
+    waitsFor.setRelease(core.waitsFor());
     LogState log = core.log();
     if (log != null) {
       startOffset.setRelease(log.startOffset());

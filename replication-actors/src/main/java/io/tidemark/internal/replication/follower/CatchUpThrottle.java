@@ -85,4 +85,8 @@ final class CatchUpThrottle {
       scheduler = null;
     }
   }
+
+  boolean hasCaughtUp() {
+    return hasCaughtUp;
+  }
 }
