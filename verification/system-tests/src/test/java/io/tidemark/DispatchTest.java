@@ -98,7 +98,7 @@ class DispatchTest {
               "ElectionInvariants QuorumInput",
               "the others carry no votes",
               "ResponseReceived AppendRequested RequestReceived BeginEpochReceived ExistingClusterFound CreateRequested"
-                  + " DiskHangs EndEpochReceived HelloResponseReceived HelloRequestReceived LogFailed LogPersisted AddressChanged"
+                  + " DiskHangs HeldOutsideOfCluster EndEpochReceived HelloResponseReceived HelloRequestReceived LogFailed LogPersisted AddressChanged"
                   + " ResignRequested SnapshotCreated VoterSuspected TimePassed VoterChangeRequested"),
           new Exemption(
               "MetadataInvariants ControllerRequest",

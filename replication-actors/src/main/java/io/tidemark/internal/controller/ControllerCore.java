@@ -23,6 +23,7 @@ import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.FeatureLevelTable;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -198,5 +199,13 @@ public final class ControllerCore {
    */
   public boolean hasFencingDueBy(long deadlineNanos) {
     return active != null && active.hasFencingDueBy(deadlineNanos);
+  }
+
+  /**
+   * Returns the broker IDs of the running members of the recognized Akka cluster, or an empty set
+   * while this controller is not active.
+   */
+  public Set<Integer> runningClusterMembers(long nowNanos) {
+    return active == null ? Set.of() : active.runningClusterMembers(nowNanos);
   }
 }

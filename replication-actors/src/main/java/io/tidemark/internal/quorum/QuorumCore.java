@@ -34,6 +34,7 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -210,6 +211,8 @@ public final class QuorumCore {
       timeouts.prepareForShutdown(step);
     } else if (input instanceof QuorumInput.DiskHangs hangs) {
       handleHangingDisk(hangs.brokerId(), step);
+    } else if (input instanceof QuorumInput.HeldOutsideOfCluster outside) {
+      maybeHandOverTo(outside.runningMembers(), step);
     } else {
       processMembershipInput(input, step);
     }
@@ -386,6 +389,14 @@ public final class QuorumCore {
     QuorumLeader leader = roles.leaderRole();
     if (brokerId == member.brokerId() && leader != null && leader.canBeReplaced(step.now())) {
       roles.resignForDisk("hangs", step);
+    }
+  }
+
+  /** Resigns if one of these members of the Akka cluster can take over from this leader. */
+  private void maybeHandOverTo(Set<Integer> members, QuorumStep step) {
+    QuorumLeader leader = roles.leaderRole();
+    if (leader != null && leader.hasSuccessorAmong(members, step.now())) {
+      roles.resign(ResignationCause.OUTSIDE_OF_CLUSTER, step);
     }
   }
 
@@ -572,11 +583,11 @@ public final class QuorumCore {
    * read, so the pause must not count as their silence. This is safe, because the quorum's timeouts
    * affect only its availability.
    */
-  public void handleProcessPause(long pauseNanos) {
+  public void handleProcessPause(long pauseNanos, long nowNanos) {
     QuorumLeader leader = roles.leaderRole();
     QuorumFollower follower = roles.followerRole();
     if (leader != null) {
-      leader.handleProcessPause(pauseNanos);
+      leader.handleProcessPause(pauseNanos, nowNanos);
     } else if (follower != null) {
       follower.handleProcessPause(pauseNanos);
     }

@@ -133,8 +133,11 @@ public final class ControllerFixture {
     return fixture;
   }
 
-  /** Makes this broker form the recognized Akka cluster, so that it can get a lease. */
-  public ControllerFixture withAkkaClusterOf(int id) {
+  /**
+   * Makes the first broker form the recognized Akka cluster, and the others join it, so that they
+   * can get leases.
+   */
+  public ControllerFixture withAkkaClusterOf(int id, int... joining) {
     long uid = image.brokers().get(id).uid();
     long epoch = image.nodes().recognizedCluster().epoch();
     request(
@@ -145,6 +148,9 @@ public final class ControllerFixture {
             /* refusingConnections= */ List.of(),
             /* downingTimeMs= */ 30_000,
             /* hasFastFailover= */ true));
+    for (int other : joining) {
+      request(new ControllerRequest.AddClusterMember(image.brokers().get(other).uid(), uid));
+    }
     return this;
   }
 

@@ -167,11 +167,9 @@ class ElectionTimeoutTest {
 
   @Test
   void a_pause_of_the_leader_process_does_not_count_as_silence_of_voters_that_have_fetched() {
-    LoneMember leader = activeLeader();
+    LoneMember leader = activeLeader().pauseMs(2_000);
 
-    leader.core.handleProcessPause(SECONDS.toNanos(2));
-
-    assertTrue(leader.advanceMs(3_499).core.isLeader());
+    assertTrue(leader.advanceMs(1_499).core.isLeader());
     assertFalse(leader.advanceMs(1).core.isLeader());
   }
 

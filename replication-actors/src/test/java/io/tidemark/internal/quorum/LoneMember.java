@@ -186,6 +186,13 @@ public final class LoneMember {
     return handle(new QuorumInput.LogPersisted(disk.state()));
   }
 
+  /** Lets the member's process stand still, and tells the member so before its next input. */
+  LoneMember pauseMs(long ms) {
+    now += ms * 1_000_000;
+    core.handleProcessPause(ms * 1_000_000, now);
+    return this;
+  }
+
   public LoneMember advanceMs(long ms) {
     now += ms * 1_000_000;
     return handle(new QuorumInput.TimePassed());

@@ -76,6 +76,20 @@ class QuorumDiskProblemsTest {
   }
 
   @Test
+  void a_leader_whose_disk_hangs_does_not_resign_for_voters_that_may_have_died_during_its_pause() {
+    LoneMember leader = activeLeader().pauseMs(2_000);
+
+    assertTrue(leader.handle(new DiskHangs(1)).core.isLeader());
+  }
+
+  @Test
+  void a_leader_with_a_slow_write_does_not_resign_for_voters_that_may_have_died_during_its_pause() {
+    LoneMember leader = leaderBehindItsFollowers().pauseMs(2_000);
+
+    assertTrue(runForMs(leader, 600).core.isLeader());
+  }
+
+  @Test
   void the_hanging_disk_of_a_follower_does_not_change_the_leader() {
     assertTrue(activeLeader().handle(new DiskHangs(2)).core.isLeader());
     assertEquals(LEADER, follower().handle(new DiskHangs(1)).core.leaderId());

@@ -1,14 +1,16 @@
 package io.tidemark.internal.quorum;
 
 import static io.tidemark.internal.quorum.LoneMember.VOTERS;
+import static io.tidemark.internal.quorum.LoneMember.directory;
 import static io.tidemark.internal.quorum.LoneMember.fetchBy;
 import static io.tidemark.internal.quorum.QuorumFixtures.TOKEN;
+import static io.tidemark.internal.quorum.QuorumFixtures.acknowledgedBy;
 import static io.tidemark.internal.quorum.QuorumFixtures.activeLeader;
-import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.quorum.model.QuorumEffect.RespondToVoterChange;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumInput.RequestReceived;
@@ -60,12 +62,47 @@ class VoterChangeTimingTest {
 
   @Test
   void a_fetch_from_before_a_pause_of_the_leader_does_not_prove_that_a_voter_is_alive() {
-    LoneMember leader = activeLeader();
-    leader.core.handleProcessPause(SECONDS.toNanos(2));
-
-    leader.advanceMs(2_000).handle(REMOVE_VOTER_3);
+    LoneMember leader = activeLeader().pauseMs(2_000).handle(REMOVE_VOTER_3);
 
     assertEquals(VOTERS, leader.core.voters());
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(leader));
+  }
+
+  @Test
+  void a_fetch_that_was_queued_during_a_pause_of_the_leader_does_not_prove_that_a_voter_is_alive() {
+    LoneMember leader = activeLeader().pauseMs(2_000).handle(acknowledgedBy(2, /* offset= */ 1));
+
+    leader.handle(REMOVE_VOTER_3);
+
+    assertEquals(VOTERS, leader.core.voters());
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(leader));
+
+    leader.advanceMs(250).handle(acknowledgedBy(2, /* offset= */ 1)).handle(REMOVE_VOTER_3);
+
+    assertThat(leader.core.voters()).hasSize(2);
+  }
+
+  @Test
+  void a_short_pause_of_the_leader_does_not_delay_a_change_of_the_voters() {
+    LoneMember leader =
+        activeLeader().advanceMs(600).pauseMs(150).handle(acknowledgedBy(2, /* offset= */ 1));
+
+    assertThat(leader.handle(REMOVE_VOTER_3).core.voters()).hasSize(2);
+  }
+
+  @Test
+  void an_observer_does_not_become_a_voter_because_of_a_fetch_that_was_queued_during_a_pause() {
+    Voter observer = new Voter(4, directory(4), "host4:1");
+    QuorumInput addObserver =
+        new VoterChangeRequested(/* token= */ 0, new VoterChange.Add(observer));
+    LoneMember leader = activeLeader().pauseMs(2_000).handle(acknowledgedBy(4, /* offset= */ 1));
+    leader.advanceMs(250);
+    leader.handle(acknowledgedBy(2, /* offset= */ 1)).handle(acknowledgedBy(3, /* offset= */ 1));
+
+    assertEquals(VOTERS, leader.handle(addObserver).core.voters());
+
+    leader.handle(acknowledgedBy(4, /* offset= */ 1)).handle(addObserver);
+
+    assertThat(leader.core.voters()).contains(observer);
   }
 }

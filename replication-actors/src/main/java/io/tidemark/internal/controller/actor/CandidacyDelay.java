@@ -8,7 +8,8 @@ import java.time.Duration;
  *
  * <p>The node's pre-vote requests are dropped for a limited time, which to the quorum looks like a
  * loss of messages. The node still votes for others. The time is limited because this node may be
- * the only one whose log is complete enough to be elected.
+ * the only one whose log is complete enough to be elected. It then leads only until a member of the
+ * Akka cluster has copied that log, and resigns in favor of that member.
  */
 final class CandidacyDelay {
   static final long DELAY_NANOS = Duration.ofSeconds(3).toNanos();

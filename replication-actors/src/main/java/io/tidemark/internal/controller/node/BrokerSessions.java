@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.replication.ProcessPauses;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
@@ -16,8 +17,8 @@ import java.util.UUID;
  * have timed out. This state is only in memory, so a new controller gives every broker a full
  * session timeout for its next heartbeat.
  *
- * <p>Time during which the controller itself was paused, for example by garbage collection, is not
- * counted, because it could not read heartbeats then.
+ * <p>Time during which the controller itself was paused, for example by garbage collection, does
+ * not count towards the timeout, because it could not read heartbeats then ({@link ProcessPauses}).
  *
  * <p>Invariant: a session may last longer than its timeout, but never expires earlier. Nodes rely
  * on this when they use the session as a lease for running entities.
@@ -33,8 +34,8 @@ public final class BrokerSessions {
   private final Map<Integer, Session> sessions = new HashMap<>();
   private final Map<Integer, Progress> progress = new HashMap<>();
   private final Map<Integer, CompetingIncarnation> competingIncarnations = new HashMap<>();
+  private final ProcessPauses pauses = new ProcessPauses();
   private long lastInputNanos;
-  private long pausedNanos;
 
   public BrokerSessions(long timeoutNanos, long nowNanos) {
     this.timeoutNanos = timeoutNanos;
@@ -45,7 +46,10 @@ public final class BrokerSessions {
    * Detects and adds up the controller's own pauses. Call this before each input of the controller.
    */
   public void detectPause(long nowNanos) {
-    pausedNanos += Math.max(0, nowNanos - lastInputNanos - MAX_INPUT_GAP_NANOS);
+    long pauseNanos = nowNanos - lastInputNanos - MAX_INPUT_GAP_NANOS;
+    if (pauseNanos > 0) {
+      pauses.recordPause(pauseNanos, nowNanos);
+    }
     lastInputNanos = nowNanos;
   }
 
@@ -54,9 +58,11 @@ public final class BrokerSessions {
    *
    * @param lastHeartbeatNanos the time of the last heartbeat, on a clock that excludes the
    *     controller's pauses
+   * @param arrivalNanos the earliest time at which the last heartbeat may have arrived
    * @param statusOffset the metadata log's end offset after the last change of the broker's status
    */
-  private record Session(long lastHeartbeatNanos, long statusOffset, Contact contact) {}
+  private record Session(
+      long lastHeartbeatNanos, long arrivalNanos, long statusOffset, Contact contact) {}
 
   /** What this controller has heard of the process to which a session belongs. */
   private enum Contact {
@@ -70,12 +76,18 @@ public final class BrokerSessions {
   /** Gives a full session timeout to a broker that registered with an earlier controller. */
   public void inheritSession(int brokerId, long nowNanos) {
     sessions.put(
-        brokerId, new Session(nowNanos - pausedNanos, statusOffset(brokerId), Contact.NONE));
+        brokerId,
+        new Session(pauses.runningNanos(nowNanos), nowNanos, statusOffset(brokerId), Contact.NONE));
   }
 
   public void recordHeartbeat(int brokerId, long nowNanos) {
     sessions.put(
-        brokerId, new Session(nowNanos - pausedNanos, statusOffset(brokerId), Contact.HEARTBEAT));
+        brokerId,
+        new Session(
+            pauses.runningNanos(nowNanos),
+            pauses.earliestArrivalNanos(nowNanos),
+            statusOffset(brokerId),
+            Contact.HEARTBEAT));
   }
 
   /** Records that a new process of this broker is waiting for the previous one to be fenced. */
@@ -83,7 +95,11 @@ public final class BrokerSessions {
     sessions.computeIfPresent(
         brokerId,
         (id, session) ->
-            new Session(session.lastHeartbeatNanos(), session.statusOffset(), Contact.RESTARTED));
+            new Session(
+                session.lastHeartbeatNanos(),
+                session.arrivalNanos(),
+                session.statusOffset(),
+                Contact.RESTARTED));
   }
 
   /**
@@ -101,7 +117,7 @@ public final class BrokerSessions {
   void recordProgress(int brokerId, long metadataOffset, long highWatermark, long nowNanos) {
     Progress last = progress.get(brokerId);
     boolean isCurrent = metadataOffset >= highWatermark;
-    long progressedAtNanos = nowNanos - pausedNanos;
+    long progressedAtNanos = pauses.runningNanos(nowNanos);
     if (!isCurrent && last != null && last.metadataOffset() == metadataOffset) {
       progressedAtNanos = last.lastProgressNanos();
     }
@@ -117,7 +133,7 @@ public final class BrokerSessions {
     Progress last = progress.get(brokerId);
     return last != null
         && !last.isCurrent()
-        && nowNanos - pausedNanos - last.lastProgressNanos() > timeoutNanos / 2 * 3;
+        && pauses.runningNanos(nowNanos) - last.lastProgressNanos() > timeoutNanos / 2 * 3;
   }
 
   private record CompetingIncarnation(UUID incarnation, long sinceNanos) {}
@@ -128,7 +144,7 @@ public final class BrokerSessions {
    * process is a duplicate rather than a replacement.
    */
   boolean detectDuplicate(int brokerId, UUID incarnation, long nowNanos) {
-    long unpausedNowNanos = nowNanos - pausedNanos;
+    long unpausedNowNanos = pauses.runningNanos(nowNanos);
     CompetingIncarnation competitor = competingIncarnations.get(brokerId);
     if (competitor == null || unpausedNowNanos - competitor.sinceNanos() > 3 * timeoutNanos) {
       competitor = new CompetingIncarnation(incarnation, unpausedNowNanos);
@@ -148,7 +164,11 @@ public final class BrokerSessions {
     sessions.computeIfPresent(
         brokerId,
         (id, session) ->
-            new Session(session.lastHeartbeatNanos(), statusOffset, session.contact()));
+            new Session(
+                session.lastHeartbeatNanos(),
+                session.arrivalNanos(),
+                statusOffset,
+                session.contact()));
   }
 
   /**
@@ -170,13 +190,15 @@ public final class BrokerSessions {
   }
 
   /**
-   * Returns whether the broker seems to have failed, even if its session is still valid. It has
-   * sent no heartbeat for half a session timeout, has sent none to this controller at all, or has
-   * restarted.
+   * Returns whether the broker's registered process has sent this controller a heartbeat within
+   * half a session timeout. Otherwise it may have failed, even if its session is still valid. The
+   * controller's own pauses count here, because the broker may have died during one.
    */
-  boolean isSilent(int brokerId, long nowNanos) {
-    return nanosSinceHeartbeat(brokerId, nowNanos) > timeoutNanos / 2
-        || requireSession(brokerId).contact() != Contact.HEARTBEAT;
+  boolean isKnownToBeAlive(int brokerId, long nowNanos) {
+    Session session = sessions.get(brokerId);
+    return session != null
+        && session.contact() == Contact.HEARTBEAT
+        && nowNanos - session.arrivalNanos() <= timeoutNanos / 2;
   }
 
   /** Returns whether the session expired more than half a session timeout ago. */
@@ -190,7 +212,9 @@ public final class BrokerSessions {
    */
   long nanosSinceHeartbeat(int brokerId, long nowNanos) {
     Session session = sessions.get(brokerId);
-    return session == null ? Long.MAX_VALUE : nowNanos - pausedNanos - session.lastHeartbeatNanos();
+    return session == null
+        ? Long.MAX_VALUE
+        : pauses.runningNanos(nowNanos) - session.lastHeartbeatNanos();
   }
 
   /**

@@ -4,6 +4,7 @@ import static io.tidemark.internal.controller.decision.ControllerRejections.reje
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
+import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AddClusterMember;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ClaimRecognition;
@@ -15,7 +16,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Collectors;
 
 /**
  * Decides on the active controller which Akka cluster counts, and which nodes belong to it.
@@ -136,6 +139,15 @@ public final class ClusterRecognition {
     return Optional.empty();
   }
 
+  /** Returns the broker IDs of the recognized cluster's members that are known to be running. */
+  public Set<Integer> runningMembers(MetadataImage image, long nowNanos) {
+    return image.brokers().values().stream()
+        .filter(it -> image.nodes().recognizedCluster().hasMember(it.uid()))
+        .filter(it -> isRunning(it, nowNanos))
+        .map(RegisteredBroker::id)
+        .collect(Collectors.toSet());
+  }
+
   /** Returns whether the process is a registered broker, and neither a member nor excluded. */
   private static boolean isUndecided(long uid, MetadataBatchBuilder changes) {
     RecognizedCluster cluster = changes.image().nodes().recognizedCluster();
@@ -176,7 +188,7 @@ public final class ClusterRecognition {
   }
 
   private boolean isRunning(RegisteredBroker member, long nowNanos) {
-    return !member.shuttingDown() && !sessions.isSilent(member.id(), nowNanos);
+    return !member.shuttingDown() && sessions.isKnownToBeAlive(member.id(), nowNanos);
   }
 
   private long sessionTimeoutNanos() {

@@ -31,7 +31,7 @@ final class OutageCheck {
         if (isr.contains(broker)
             && !failed.containsAll(isr)
             && isr.stream()
-                .allMatch(id -> failed.contains(id) || sessions.isSilent(id, nowNanos))) {
+                .allMatch(id -> failed.contains(id) || !sessions.isKnownToBeAlive(id, nowNanos))) {
           return true;
         }
       }

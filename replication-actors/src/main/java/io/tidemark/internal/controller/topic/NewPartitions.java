@@ -150,20 +150,22 @@ public record NewPartitions(
     IntPredicate mayLead = id -> image.mayLead(id, topic);
     PartitionLeaderElection election =
         new PartitionLeaderElection(image.brokers(), topicImage.config(), mayLead);
-    PartitionLeaderElection withoutRejoining =
-        new PartitionLeaderElection(
-            withRejoiningBrokersFenced(image), topicImage.config(), mayLead);
+    PartitionLeaderElection amongMembers =
+        new PartitionLeaderElection(withOutsidersFenced(image), topicImage.config(), mayLead);
     List<Integer> leaders = possibleLeaders(image);
     boolean isPinned = !assignment.isEmpty();
     int nextPartition = topicImage.partitions();
     for (List<Integer> replicas :
-        assignment.isEmpty() ? placeReplicas(topicImage.id(), image) : assignment) {
+        assignment.isEmpty() ? placeOn(preferMembers(image), topicImage.id(), image) : assignment) {
       List<Integer> placed = withRequiredBroker(requiredBroker, replicas, image);
       if (TopicName.isInternal(topic) && Collections.disjoint(placed, leaders)) {
         placed = withRequiredBroker(leaders.get(nextPartition % leaders.size()), placed, image);
       }
-      PartitionState state = withoutRejoining.initialState(placed, isPinned);
-      if (state.leader() == PartitionState.NO_LEADER) {
+      PartitionState state = amongMembers.initialState(placed, isPinned);
+      // If the members cannot accept writes by themselves, the partition has to wait for a join
+      // anyway. That is usual in a new cluster, whose first leaders should be spread evenly.
+      if (state.leader() == PartitionState.NO_LEADER
+          || state.isr().size() < topicImage.config().minIsr(placed.size())) {
         state = election.initialState(placed, isPinned);
       }
       changes.add(new PartitionChanged(new PartitionId(topicImage.id(), nextPartition++), state));
@@ -179,33 +181,29 @@ public record NewPartitions(
   }
 
   /**
-   * Returns the brokers, with those marked as fenced that have restarted and are not back in the
-   * Akka cluster. They cannot run replicas yet, which a stale DNS answer can prolong by a minute,
-   * so a new partition must not wait for them.
+   * Returns the brokers, with those marked as fenced that have not joined the Akka cluster. They
+   * cannot run replicas yet, which a stale DNS answer can prolong by a minute, so a new partition
+   * must not wait for them. {@code LeaderRebalancer} gives them their leaderships once they are in
+   * sync.
    */
-  private static Map<Integer, RegisteredBroker> withRejoiningBrokersFenced(MetadataImage image) {
+  private static Map<Integer, RegisteredBroker> withOutsidersFenced(MetadataImage image) {
     Map<Integer, RegisteredBroker> brokers = new HashMap<>(image.brokers());
-    for (RegisteredBroker broker : image.brokers().values()) {
-      if (isRejoining(broker, image)) {
-        brokers.put(broker.id(), broker.asFenced(/* sessionExpired= */ false));
-      }
-    }
+    brokers.replaceAll(
+        (id, broker) ->
+            isMember(broker, image) ? broker : broker.asFenced(/* sessionExpired= */ false));
     return brokers;
   }
 
-  /**
-   * Returns whether the broker has restarted and is not back in the Akka cluster: it is no
-   * recognized member, and has replicas but none in sync. A broker of a new cluster does not count,
-   * so that the first leaders are spread evenly.
-   */
-  private static boolean isRejoining(RegisteredBroker broker, MetadataImage image) {
-    if (image.nodes().recognizedCluster().hasMember(broker.uid())) {
-      return false;
-    }
-    List<PartitionId> replicas = image.partitionsOn(broker.id());
-    return !replicas.isEmpty()
-        && replicas.stream()
-            .noneMatch(it -> image.requirePartition(it).isr().contains(broker.id()));
+  /** Returns the candidates for replicas, but only members of the Akka cluster if they suffice. */
+  private List<RegisteredBroker> preferMembers(MetadataImage image) {
+    List<RegisteredBroker> candidates = candidates(image);
+    List<RegisteredBroker> members =
+        candidates.stream().filter(it -> it.isEligible() && isMember(it, image)).toList();
+    return members.size() >= replicationFactor ? members : candidates;
+  }
+
+  private static boolean isMember(RegisteredBroker broker, MetadataImage image) {
+    return image.nodes().recognizedCluster().hasMember(broker.uid());
   }
 
   /**
@@ -235,7 +233,12 @@ public record NewPartitions(
    * ID serves as the seed, so that the controller stays deterministic.
    */
   public List<List<Integer>> placeReplicas(UUID topicId, MetadataImage image) {
-    ReplicaPlacement placement = new ReplicaPlacement(candidates(image));
+    return placeOn(candidates(image), topicId, image);
+  }
+
+  private List<List<Integer>> placeOn(
+      List<RegisteredBroker> brokers, UUID topicId, MetadataImage image) {
+    ReplicaPlacement placement = new ReplicaPlacement(brokers);
 
     int tieBreaker = Long.hashCode(topicId.getLeastSignificantBits());
     int shift = Long.hashCode(topicId.getMostSignificantBits());

@@ -41,6 +41,7 @@ import io.tidemark.internal.replication.leader.SlowLeaderDiskDetector;
 import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -93,7 +94,7 @@ public final class QuorumLeader {
     this.liveness = initial.liveness();
     this.hello = initial.hello();
     this.slowVotersNanos = initial.slowVotersNanos();
-    this.voterChanges = new VoterChangeHandler(core, settings, liveness, voters, votersOffset);
+    this.voterChanges = new VoterChangeHandler(core, liveness, voters, votersOffset);
     // The epoch's first record, which start() writes, gets the current log end offset.
     this.appends = new QuorumAppendBuffer(epoch, writer, end + 1);
   }
@@ -267,19 +268,19 @@ public final class QuorumLeader {
             content.slice(content.position() + position, length)));
   }
 
-  /** Records a request as a sign that its sender follows this leader, if the sender is a voter. */
+  /**
+   * Records a request as a sign that its sender follows this leader, unless the sender has a
+   * voter's ID but not that voter's directory.
+   */
   private void recordContact(int replica, @Nullable UUID directory, QuorumStep step) {
-    if (voters().contains(replica, directory)) {
+    if (voters().contains(replica, directory) || !voters().contains(replica)) {
       liveness.recordFetch(replica, step.now());
     }
   }
 
-  /**
-   * Extends the wait for the voters' fetches by the duration of a process pause, during which this
-   * leader could not receive them.
-   */
-  public void handleProcessPause(long pauseNanos) {
-    liveness.handleProcessPause(pauseNanos);
+  /** Records a pause of this leader's process, during which it could not read any fetch. */
+  public void handleProcessPause(long pauseNanos, long nowNanos) {
+    liveness.handleProcessPause(pauseNanos, nowNanos);
   }
 
   /** Treats a voter as silent until its next fetch, because its process was reported dead. */
@@ -303,7 +304,7 @@ public final class QuorumLeader {
   public void changeVoters(long token, VoterChange change, QuorumStep step) {
     ChangeDecision decision = voterChanges.decide(change, step.now());
     if (decision instanceof VoterChangeHandler.Accepted accepted) {
-      appendVoters(token, change, accepted.voters(), step);
+      appendVoters(token, accepted.voters(), step);
     } else if (decision instanceof VoterChangeHandler.AlreadyApplied) {
       step.add(QuorumEffect.RespondToVoterChange.success(token));
     } else if (decision instanceof VoterChangeHandler.Rejection rejection) {
@@ -314,14 +315,9 @@ public final class QuorumLeader {
     }
   }
 
-  private void appendVoters(long token, VoterChange change, VoterSet newVoters, QuorumStep step) {
+  private void appendVoters(long token, VoterSet newVoters, QuorumStep step) {
     long offset = appends.endOffset();
     voterChanges.recordAppended(newVoters, offset, token);
-    if (change instanceof VoterChange.Add add) {
-      // The new voter has so far fetched as an observer, which is not tracked. Record a fetch
-      // now, or it would count as silent since the start of the epoch.
-      liveness.recordFetch(add.voter().id(), step.now());
-    }
     step.add(new QuorumEffect.VotersAppended(offset));
     appends.append(VotersRecord.createBatch(newVoters.list()), core.highWatermark(), step);
   }
@@ -364,7 +360,7 @@ public final class QuorumLeader {
   private void sendBeginQuorumEpoch(QuorumStep step) {
     nextAnnouncementNanos = step.now() + settings.electionTimeoutNanos() / 2;
     for (Voter voter : voters().without(self)) {
-      if (liveness.isSilent(voter.id(), step.now())) {
+      if (!liveness.isKnownToBeAlive(voter.id(), step.now())) {
         step.add(new QuorumEffect.SendHello(voter.address(), hello));
         step.add(
             new QuorumEffect.SendBeginEpoch(
@@ -395,7 +391,7 @@ public final class QuorumLeader {
 
   /**
    * Returns whether this leader's disk is still writing records that a majority of other voters
-   * flushed long ago.
+   * flushed long ago, and such a majority is still alive to replace this leader.
    */
   public boolean isHeldUpByDisk(long nowNanos) {
     if (!writer.isBusy()) {
@@ -405,16 +401,29 @@ public final class QuorumLeader {
         voters().without(self).stream().mapToLong(this::flushedOffsetOf).sorted().toArray();
     int majority = voters().majority();
     return slowDiskDetector.isLagging(
-        followerOffsets.length < majority ? -1 : followerOffsets[followerOffsets.length - majority],
-        nowNanos);
+            followerOffsets.length < majority
+                ? -1
+                : followerOffsets[followerOffsets.length - majority],
+            nowNanos)
+        && canBeReplaced(nowNanos);
   }
 
   /** Returns whether enough other voters are alive to elect a leader without this one. */
   public boolean canBeReplaced(long nowNanos) {
     return voters().without(self).stream()
-            .filter(it -> !liveness.isSilent(it.id(), nowNanos))
+            .filter(it -> liveness.isKnownToBeAlive(it.id(), nowNanos))
             .count()
         >= voters().majority();
+  }
+
+  /**
+   * Returns whether one of these nodes is a live voter with this leader's whole log, for which
+   * every voter, including this one, can therefore vote.
+   */
+  public boolean hasSuccessorAmong(Set<Integer> nodes, long nowNanos) {
+    return voters().without(self).stream()
+        .filter(it -> nodes.contains(it.id()) && liveness.isKnownToBeAlive(it.id(), nowNanos))
+        .anyMatch(it -> flushedOffsetOf(it) >= endOffset());
   }
 
   /**

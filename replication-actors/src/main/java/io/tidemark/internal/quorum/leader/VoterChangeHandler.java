@@ -3,7 +3,6 @@ package io.tidemark.internal.quorum.leader;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.quorum.model.QuorumEffect;
-import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.QuorumStep;
 import io.tidemark.internal.quorum.model.VoterChange;
 import io.tidemark.internal.quorum.model.VoterSet;
@@ -24,7 +23,6 @@ import java.util.stream.Collectors;
  */
 final class VoterChangeHandler {
   private final LeaderCore core;
-  private final QuorumSettings settings;
   private final VoterLivenessTracker liveness;
   private VoterSet voters;
 
@@ -35,13 +33,8 @@ final class VoterChangeHandler {
   private long pendingToken = -1;
 
   VoterChangeHandler(
-      LeaderCore core,
-      QuorumSettings settings,
-      VoterLivenessTracker liveness,
-      VoterSet voters,
-      long votersOffset) {
+      LeaderCore core, VoterLivenessTracker liveness, VoterSet voters, long votersOffset) {
     this.core = core;
-    this.settings = settings;
     this.liveness = liveness;
     this.voters = voters;
     this.votersOffset = votersOffset;
@@ -104,7 +97,7 @@ final class VoterChangeHandler {
         progress != null
             && newVoter.directoryId().equals(progress.directoryId())
             && progress.endOffset() >= core.highWatermark()
-            && progress.hasFetchedWithin(settings.fetchTimeoutNanos(), nowNanos);
+            && liveness.isKnownToBeAlive(newVoter.id(), nowNanos);
     if (!caughtUp) {
       return new Rejection(
           ErrorCode.REQUEST_TIMED_OUT,
@@ -135,10 +128,9 @@ final class VoterChangeHandler {
    * that. etcd calls this check strict reconfiguration.
    */
   private ChangeDecision checkMajority(List<Voter> newVoters, long nowNanos) {
-    // Excludes the new voter, which has just fetched, and the leader itself.
     List<Voter> silent =
         newVoters.stream()
-            .filter(voters.without(core.self())::contains)
+            .filter(voter -> voter.id() != core.self())
             .filter(voter -> !liveness.isKnownToBeAlive(voter.id(), nowNanos))
             .toList();
     int needed = new VoterSet(newVoters).majority();

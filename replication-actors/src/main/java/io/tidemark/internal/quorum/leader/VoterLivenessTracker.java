@@ -4,13 +4,13 @@ import static io.tidemark.internal.time.Deadlines.NEVER;
 
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.VoterSet;
+import io.tidemark.internal.replication.ProcessPauses;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks when each voter last fetched from the controller quorum's leader. A leader on the minority
@@ -21,12 +21,20 @@ import org.jspecify.annotations.Nullable;
 public final class VoterLivenessTracker {
   private final int self;
   private final QuorumSettings settings;
-  private long electedAtNanos;
+  private final long electedAtNanos;
+  private final ProcessPauses pauses = new ProcessPauses();
 
-  /** When each voter last fetched, shifted by the pauses of the leader's process since then. */
-  private final Map<Integer, Long> lastFetchNanos = new HashMap<>();
+  /**
+   * The time of a member's last fetch.
+   *
+   * @param runningNanos when it was read, on the clock that leaves out the leader's pauses
+   * @param arrivalNanos the earliest time at which it may have arrived
+   */
+  private record Fetch(long runningNanos, long arrivalNanos) {}
 
-  private final Map<Integer, Long> unshiftedFetchNanos = new HashMap<>();
+  /** The last fetch of each voter, and of each observer, which may become a voter. */
+  private final Map<Integer, Fetch> lastFetches = new HashMap<>();
+
   private final Set<Integer> suspected = new HashSet<>();
 
   public VoterLivenessTracker(int self, QuorumSettings settings, long electedAtNanos) {
@@ -35,19 +43,15 @@ public final class VoterLivenessTracker {
     this.electedAtNanos = electedAtNanos;
   }
 
-  void recordFetch(int voter, long nowNanos) {
-    lastFetchNanos.put(voter, nowNanos);
-    unshiftedFetchNanos.put(voter, nowNanos);
-    suspected.remove(voter);
+  void recordFetch(int member, long nowNanos) {
+    lastFetches.put(
+        member, new Fetch(pauses.runningNanos(nowNanos), pauses.earliestArrivalNanos(nowNanos)));
+    suspected.remove(member);
   }
 
-  /**
-   * Shifts all fetch times by the duration of a pause of the leader's process, so that the pause
-   * does not count as the voters' silence.
-   */
-  void handleProcessPause(long pauseNanos) {
-    electedAtNanos += pauseNanos;
-    lastFetchNanos.replaceAll((voter, fetchNanos) -> fetchNanos + pauseNanos);
+  /** Records a pause of the leader's process, which neither counts as silence nor hides it. */
+  void handleProcessPause(long pauseNanos, long nowNanos) {
+    pauses.recordPause(pauseNanos, nowNanos);
   }
 
   /**
@@ -59,34 +63,29 @@ public final class VoterLivenessTracker {
   }
 
   /**
-   * Returns whether a voter was reported dead, or has not fetched within half of the fetch timeout.
-   * A live voter fetches within a third of the fetch timeout, even when idle.
+   * Returns whether a member has fetched within half of the fetch timeout, and has not been
+   * reported dead since. A live member fetches within a third of the fetch timeout, even when idle.
+   * The leader's own pauses count here, because the member may have died during one.
    */
-  public boolean isSilent(int voter, long nowNanos) {
-    return isSilentSince(lastFetchNanos.get(voter), voter, nowNanos);
+  public boolean isKnownToBeAlive(int member, long nowNanos) {
+    Fetch fetch = lastFetches.get(member);
+    return fetch != null
+        && nowNanos - fetch.arrivalNanos() <= settings.fetchTimeoutNanos() / 2
+        && !suspected.contains(member);
   }
 
-  /**
-   * Returns whether a recent fetch proves that a voter is alive. Unlike {@link #isSilent}, this
-   * method counts the leader's own pauses, because the voter may have died during one.
-   */
-  boolean isKnownToBeAlive(int voter, long nowNanos) {
-    return !isSilentSince(unshiftedFetchNanos.get(voter), voter, nowNanos);
-  }
-
-  private boolean isSilentSince(@Nullable Long fetchNanos, int voter, long nowNanos) {
-    return fetchNanos == null
-        || nowNanos - fetchNanos > settings.fetchTimeoutNanos() / 2
-        || suspected.contains(voter);
-  }
-
-  /**
-   * Returns whether a voter has been silent for so long that it is probably down. If it has never
-   * fetched, the time counts from this leader's election.
-   */
+  /** Returns whether a voter has been silent for so long that it is probably down. */
   boolean isProbablyDown(int voter, long nowNanos) {
-    return nowNanos - lastFetchNanos.getOrDefault(voter, electedAtNanos)
-        > settings.fetchTimeoutNanos();
+    return nowNanos - silentSinceNanos(voter) > settings.fetchTimeoutNanos();
+  }
+
+  /**
+   * Returns the time of the voter's last fetch, or of this leader's election if it has never
+   * fetched. That time is moved forward by the leader's pauses since then.
+   */
+  private long silentSinceNanos(int voter) {
+    Fetch fetch = lastFetches.get(voter);
+    return (fetch == null ? electedAtNanos : fetch.runningNanos()) + pauses.pausedNanos();
   }
 
   /** Returns when the leader must resign, unless another voter fetches before that. */
@@ -106,7 +105,7 @@ public final class VoterLivenessTracker {
     }
     List<Long> latestFirst =
         voters.without(self).stream()
-            .map(voter -> lastFetchNanos.getOrDefault(voter.id(), electedAtNanos))
+            .map(voter -> silentSinceNanos(voter.id()))
             .sorted(Comparator.reverseOrder())
             .toList();
     return latestFirst.get(needed - 1);

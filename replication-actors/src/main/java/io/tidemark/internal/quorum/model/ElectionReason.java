@@ -49,6 +49,7 @@ public sealed interface ElectionReason {
             case SLOW_DISK -> "with a slow or hanging disk";
             case FAILED_LOG -> "after a failure of its metadata log";
             case REMOVED_AS_VOTER -> "after its removal from the voters";
+            case OUTSIDE_OF_CLUSTER -> "as some members of the Akka cluster could not reach it";
             case OUTDATED_EPOCH -> "for a member that was in a newer epoch and could not follow it";
           };
       return "the controller on broker %s resigned %s".formatted(leaderId, detail);

@@ -10,6 +10,7 @@ import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import java.nio.ByteBuffer;
+import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -96,6 +97,12 @@ public sealed interface QuorumInput {
    * the other voters can elect a successor.
    */
   record DiskHangs(int brokerId) implements QuorumInput {}
+
+  /**
+   * This node is kept outside the Akka cluster, because some members cannot reach it. If it leads,
+   * it resigns as soon as one of these running members is a voter that can win the election.
+   */
+  record HeldOutsideOfCluster(Set<Integer> runningMembers) implements QuorumInput {}
 
   /**
    * This member is about to stop. It hands over the leadership and does not stand for election

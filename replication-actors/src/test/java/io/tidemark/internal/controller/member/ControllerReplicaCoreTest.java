@@ -5,6 +5,7 @@ import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.ControllerCore;
@@ -50,6 +51,7 @@ class ControllerReplicaCoreTest {
   private final Deque<ByteBuffer> reads = new ArrayDeque<>();
   private final List<Object> announced = new ArrayList<>();
   private final List<Object> greeted = new ArrayList<>();
+  private final PendingRequests pending = new PendingRequests();
   private QuorumCore quorum;
   private ControllerReplicaCore core;
   private long now;
@@ -80,8 +82,7 @@ class ControllerReplicaCoreTest {
         new StaleDirectoryCheck(
             me.directoryId(), () -> generation, quorum::log, () -> MetadataImage.EMPTY);
     var parts =
-        new ControllerReplicaComponents(
-            me, quorum, controller, check, new PendingRequests(), all, all, all);
+        new ControllerReplicaComponents(me, quorum, controller, check, pending, all, all, all);
     core = new ControllerReplicaCore(parts, MetadataImage.EMPTY);
     core.handleQuorumInput(new QuorumInput.LogRecovered(disk.state()));
     flush();
@@ -376,5 +377,50 @@ class ControllerReplicaCoreTest {
 
     pass(30, 50);
     assertEquals(-1, quorum.leaderId(), "the voters are really silent");
+  }
+
+  /** Lets voter 2 fetch until it has the whole log, and lets this node apply that log. */
+  private void replicateToVoter2() {
+    flush();
+    long endOffset = disk.state().endOffset();
+    core.handleQuorumInput(
+        new QuorumInput.RequestReceived(
+            pending.register(response -> {}),
+            LoneMember.fetch(2, new UUID(2, 0), /* epoch= */ 1, endOffset, /* lastEpoch= */ 1)));
+    while (!reads.isEmpty()) {
+      core.handleReadCompleted(reads.remove());
+    }
+  }
+
+  @Test
+  void a_controller_outside_the_akka_cluster_resigns_only_for_a_member_that_has_its_whole_log() {
+    startAsOneOfThreeVoters();
+    pass(20, 50);
+    core.handleQuorumInput(preVoteGrantedBy(2, /* epoch= */ 0));
+    flush();
+    core.handleQuorumInput(voteGrantedBy(2, /* epoch= */ 1));
+    replicateToVoter2();
+    // A new cluster accepts its first registration when all voters have sent theirs.
+    List.of(1, 3, 2).forEach(id -> core.handleRequest(registrationOf(id), response -> {}));
+    replicateToVoter2();
+
+    core.handOverToClusterMember();
+    assertTrue(core.isActive(), "there is no Akka cluster yet, which needs this controller");
+
+    core.handleRequest(
+        new ControllerRequest.ClaimRecognition(
+            registrationOf(2).incarnation().getLeastSignificantBits(),
+            /* knownEpoch= */ 0,
+            /* hasJoined= */ false,
+            /* refusingConnections= */ List.of(),
+            /* downingTimeMs= */ 30_000,
+            /* hasFastFailover= */ false),
+        response -> {});
+    core.handOverToClusterMember();
+    assertTrue(core.isActive(), "the member lacks a record, and would lose the election");
+
+    replicateToVoter2();
+    core.handOverToClusterMember();
+    assertFalse(core.isActive());
   }
 }

@@ -276,4 +276,21 @@ class ClusterRecognitionTest {
     MetadataImage loaded = MetadataSnapshotCodec.load(MetadataSnapshotCodec.encode(later), 99);
     assertEquals(cluster(), loaded.nodes().recognizedCluster());
   }
+
+  @Test
+  void a_heartbeat_that_was_queued_during_a_pause_of_the_controller_gets_no_claimant_excluded() {
+    formClusterOfThree();
+    restart(12);
+    controller.pause(10 * SECOND);
+    controller.heartbeat(2);
+
+    claimAsMemberOfAnotherCluster(12, cluster().epoch());
+
+    assertEquals(List.of(), cluster().excluded());
+
+    controller.run(SECOND / 2, 2);
+    claimAsMemberOfAnotherCluster(12, cluster().epoch());
+
+    assertEquals(List.of(12L), cluster().excluded());
+  }
 }

@@ -71,6 +71,9 @@ public sealed interface QuorumMessage {
     SLOW_DISK,
     FAILED_LOG,
     REMOVED_AS_VOTER,
+
+    /** Some members of the Akka cluster cannot reach the leader, which they therefore keep out. */
+    OUTSIDE_OF_CLUSTER,
     /** Another member is in a newer epoch, and so cannot follow the leader. */
     OUTDATED_EPOCH
   }
