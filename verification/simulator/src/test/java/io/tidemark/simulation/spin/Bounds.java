@@ -2,7 +2,7 @@ package io.tidemark.simulation.spin;
 
 import java.util.List;
 
-/** The model's parameters: how many records and faults a run may have, and how a disk may fail. */
+/** A model's parameters: how many records and faults a run may have, and how a disk may fail. */
 record Bounds(int records, int faults, Disks disks) {
 
   /** The loss is optional, so a search with a loss also covers all runs with intact disks. */
@@ -12,6 +12,11 @@ record Bounds(int records, int faults, Disks disks) {
     REPORTED_LOSS,
     /** One replica loses the end of its log, and nobody notices. */
     SILENT_LOSS
+  }
+
+  /** Creates the bounds of a run with intact disks. */
+  Bounds(int records, int faults) {
+    this(records, faults, Disks.INTACT);
   }
 
   List<String> spinOptions() {

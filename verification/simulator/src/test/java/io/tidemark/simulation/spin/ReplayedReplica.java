@@ -3,6 +3,7 @@ package io.tidemark.simulation.spin;
 import io.tidemark.common.Acks;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.partition.PendingRequests;
 import io.tidemark.internal.partition.ReplicaCore;
 import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.partition.ScenarioDisk;
@@ -11,39 +12,48 @@ import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
 import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import io.tidemark.internal.protocol.replica.FetchRequest;
-import io.tidemark.internal.protocol.replica.Fetcher;
+import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
-import java.util.List;
+import java.nio.ByteBuffer;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * Runs a real {@link ReplicaCore} in the model's atomic steps. Writes are durable at once, and the
- * core's requests are held back until the trace delivers them.
+ * Runs a real {@link ReplicaCore} in a model's atomic steps. Its appends stay in flight, and its
+ * requests are held back, until the trace completes them. All other writes are durable at once.
  */
 final class ReplayedReplica {
+  /** The models do not measure the speed of followers or disks. */
+  private static final ReplicaSettings SETTINGS = new ReplicaSettingsBuilder().build();
+
+  /** In the models, a response has at most one record. A read always returns its first batch. */
+  private static final int READ_MAX_BYTES = 1;
+
   /**
-   * The model copies one record per fetch, and does not measure the speed of followers or disks.
+   * A follower's fetch.
+   *
+   * @param sender the core that awaits the response; a restart replaces it
    */
-  private static final ReplicaSettings SETTINGS =
-      new ReplicaSettingsBuilder().oneBatchPerFetch().build();
+  record SentFetch(ReplicaCore sender, long requestId, int leader, FetchRequest request) {}
 
   private final int id;
   private final LongSupplier clock;
+  private final PendingRequests pendingRequests = new PendingRequests();
   private ScenarioDisk disk = new ScenarioDisk();
   private ReplicaCore core;
-  private ReplicaEffect.Send lastFetch;
+  private int recordsInFlight;
+  private SentFetch lastFetch;
   private AlterPartition lastProposal;
-  private long lastRequestToken;
-  private ReplicaResponse lastResponse;
 
   ReplayedReplica(int id, LongSupplier clock) {
     this.id = id;
@@ -62,6 +72,9 @@ final class ReplayedReplica {
   }
 
   void restart() {
+    disk.crash();
+    recordsInFlight = 0;
+    lastFetch = null;
     disk.put(new LogEvent.HighWatermarkCheckpointed(core.highWatermark()));
     start();
   }
@@ -85,6 +98,9 @@ final class ReplayedReplica {
   }
 
   void applyView(PartitionView view) {
+    if (view.state().leaderEpoch() != core.leaderEpoch()) {
+      lastFetch = null;
+    }
     handle(new ReplicaInput.ViewChanged(view));
   }
 
@@ -94,39 +110,62 @@ final class ReplayedReplica {
   }
 
   void produce() {
-    handleRequest(
-        new ProduceRequest(ReplayedController.PARTITION, Acks.ALL, ScenarioBatches.batch("value")));
+    var request =
+        new ProduceRequest(ReplayedController.PARTITION, Acks.ALL, ScenarioBatches.batch("value"));
+    handleRequest(request, /* internal= */ true, response -> {});
+  }
+
+  /** Asks a leader to push its high watermark, as a read on another node does. */
+  void pushHighWatermark() {
+    var request = new PushHighWatermarkRequest(ReplayedController.PARTITION);
+    handleRequest(request, /* internal= */ false, response -> {});
+  }
+
+  /** Makes the append in flight durable, if there is one. */
+  void flush() {
+    if (disk.isWriting()) {
+      recordsInFlight = 0;
+      disk.persist();
+      handle(new ReplicaInput.LogPersisted(disk.state()));
+    }
   }
 
   /**
-   * Delivers this follower's fetch to its leader, and the response to the follower. As in the
-   * model, the fetch never waits, and always asks for a record, even if the real follower would
-   * first ask only for the leader's offsets.
+   * Handles a follower's fetch, which never waits in the models. The callback gets the response,
+   * and later any pushes that answer the same fetch.
    */
-  void fetch(List<ReplayedReplica> replicas) {
-    expireTimeouts();
-    FetchRequest sent = (FetchRequest) lastFetch.request();
-    Fetcher.Follower sender = (Fetcher.Follower) sent.fetcher();
-    Fetcher.Follower wantingRecords =
-        new Fetcher.Follower(
-            sender.replicaId(),
-            sender.brokerEpoch(),
-            sender.directoryId(),
-            sender.ackOffset(),
-            sender.logStartOffset(),
-            sender.highWatermark());
+  void serve(FetchRequest fetch, Consumer<FetchResponse> callback) {
     FetchRequest withoutWait =
-        FetchRequest.of(
-                wantingRecords,
-                sent.partition(),
-                sent.leaderEpoch(),
-                sent.fetchOffset(),
-                /* maxWaitMs= */ 0,
-                sent.maxBytes())
-            .withLastFetchedEpoch(sent.lastFetchedEpoch());
-    ReplicaResponse response =
-        replicas.get(lastFetch.to()).handleRequest(withoutWait).orElseThrow();
-    handle(new ReplicaInput.ResponseReceived(lastFetch.requestId(), response));
+        new FetchRequest(
+            fetch.fetcher(),
+            fetch.partition(),
+            fetch.leaderEpoch(),
+            fetch.fetchOffset(),
+            fetch.lastFetchedEpoch(),
+            /* maxWaitMs= */ 0,
+            fetch.minBytes(),
+            fetch.maxBytes());
+    handleRequest(withoutWait, /* internal= */ false, callback);
+  }
+
+  /** Delivers a response, unless it is addressed to the actor from before a restart. */
+  void receive(SentFetch fetch, FetchResponse response) {
+    if (fetch.sender().equals(core)) {
+      handle(new ReplicaInput.ResponseReceived(fetch.requestId(), response));
+    }
+  }
+
+  /** Returns the last fetch since this replica has restarted or learned of a new leader epoch. */
+  Optional<SentFetch> lastFetch() {
+    return Optional.ofNullable(lastFetch);
+  }
+
+  int recordsInFlight() {
+    return recordsInFlight;
+  }
+
+  ReplicaCore core() {
+    return core;
   }
 
   Optional<AlterPartition> lastProposal() {
@@ -137,43 +176,45 @@ final class ReplayedReplica {
     return core.logEnd().orElseThrow();
   }
 
-  private Optional<ReplicaResponse> handleRequest(ReplicaRequest<?> request) {
-    lastRequestToken++;
-    lastResponse = null;
-    handle(
-        new ReplicaInput.RequestReceived(
-            lastRequestToken, request, /* internal= */ false, ScenarioBatches.TIMESTAMP));
-    return Optional.ofNullable(lastResponse);
+  private <A extends ReplicaResponse> void handleRequest(
+      ReplicaRequest<A> request, boolean internal, Consumer<A> callback) {
+    long token = pendingRequests.register(callback);
+    handle(new ReplicaInput.RequestReceived(token, request, internal, ScenarioBatches.TIMESTAMP));
   }
 
   private void handle(ReplicaInput input) {
     core.on(input, clock.getAsLong()).forEach(this::execute);
-    if (disk.isWriting()) {
-      disk.persist();
-      handle(new ReplicaInput.LogPersisted(disk.state()));
+    if (recordsInFlight == 0) {
+      flush();
     }
   }
 
-  /** Executes the effects that the model has. Other messages, such as pushed records, are lost. */
+  /** Executes the effects that the models have. Other messages, such as wakeups, are lost. */
   private void execute(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
       disk.beginWrite(persist.event());
+      if (persist.event() instanceof LogEvent.BatchesAppended append) {
+        recordsInFlight = append.content().list().size();
+      }
     } else if (effect instanceof ReplicaEffect.Send send
-        && send.request() instanceof FetchRequest) {
-      lastFetch = send;
+        && send.request() instanceof FetchRequest request) {
+      lastFetch = new SentFetch(core, send.requestId(), send.to(), request);
     } else if (effect instanceof ReplicaEffect.ProposeIsr proposal) {
       lastProposal = proposal.request();
-    } else if (effect instanceof ReplicaEffect.Respond respond
-        && respond.token() == lastRequestToken) {
-      lastResponse = respond.response();
+    } else if (effect instanceof ReplicaEffect.Respond respond) {
+      pendingRequests.respond(respond.token(), respond.response());
     } else if (effect instanceof ReplicaEffect.ReadAndRespond read) {
-      lastResponse =
-          read.responseWith(
-              disk.read(read.log(), read.fromOffset(), read.limitOffset(), read.maxBytes()));
+      ByteBuffer records =
+          disk.read(read.log(), read.fromOffset(), read.limitOffset(), READ_MAX_BYTES);
+      pendingRequests.respond(read.token(), read.responseWith(records));
+    } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
+      pendingRequests.keepForPushes(fetch);
+    } else if (effect instanceof ReplicaEffect.Push push) {
+      pendingRequests.push(push);
     }
   }
 
-  /** Describes the log as {@code actions.pml} does, where 0 stands for no epoch. */
+  /** Describes the durable log as the models do, where 0 stands for no epoch. */
   String describe() {
     LogState log = disk.state();
     String epochs =

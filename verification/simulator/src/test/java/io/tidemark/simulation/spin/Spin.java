@@ -2,7 +2,6 @@ package io.tidemark.simulation.spin;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.tidemark.jvm.ProjectTree;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -16,10 +15,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** Runs the model checker Spin on one variant of the model, in a temporary directory. */
+/** Runs the model checker Spin on one variant of a model, in a temporary directory. */
 final class Spin {
-  private static final String MODEL_FILE = "partition.pml";
-  private static final String ACTIONS_FILE = "actions.pml";
+  private static final String MODEL_FILE = "model.pml";
+  private static final Pattern INCLUDE = Pattern.compile("#include \"(.+)\"");
   private static final Duration TIMEOUT = Duration.ofMinutes(30);
   private static final int MAX_DEPTH = 10_000;
   private static final int MAX_MEMORY_MB = 3_000;
@@ -41,15 +40,9 @@ final class Spin {
     this.directory = directory;
     this.bounds = bounds;
     Files.writeString(directory.resolve(MODEL_FILE), model);
-    Files.writeString(directory.resolve(ACTIONS_FILE), readSource(ACTIONS_FILE));
-  }
-
-  static String readModel() {
-    return readSource(MODEL_FILE);
-  }
-
-  private static String readSource(String name) {
-    return ProjectTree.read("verification/simulator/src/test/spin/" + name);
+    for (String file : INCLUDE.matcher(model).results().map(it -> it.group(1)).toList()) {
+      Files.writeString(directory.resolve(file), Model.readFile(file));
+    }
   }
 
   /** Returns whether Spin is installed, and also the C compiler that it needs. */

@@ -5,40 +5,19 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * One line of a trace of the model.
+ * One line of a trace of a model.
  *
- * @param broker the broker that acts; meaningless for an outage or an election
- * @param state the model's state after the action, as {@code actions.pml} prints it
+ * @param action the action's name; the model describes each of its actions
+ * @param process the process that acts; the processes of the brokers have their brokers' IDs
+ * @param state the model's state after the action, as its {@code printState} prints it
  */
-record Step(Action action, int broker, String state) {
+record Step(String action, int process, String state) {
   private static final Pattern LINE = Pattern.compile("(?m)^([A-Z_]+) (\\d): (.*)$");
-
-  /** The actions of {@code partition.pml}, which describes each of them. */
-  enum Action {
-    LEAD,
-    FOLLOW,
-    PRODUCE,
-    FETCH,
-    SHRINK_ISR,
-    ACCEPT_PROPOSAL,
-    REJECT_PROPOSAL,
-    FENCE,
-    UNFENCE,
-    REPORT_LOG,
-    RESTART,
-    LOSE_LOG,
-    LOSE_LAST_WRITE,
-    OUTAGE,
-    ELECT
-  }
 
   static List<Step> parseTrace(String spinOutput) {
     return LINE.matcher(spinOutput)
         .results()
-        .map(
-            line ->
-                new Step(
-                    Action.valueOf(line.group(1)), Integer.parseInt(line.group(2)), line.group(3)))
+        .map(line -> new Step(line.group(1), Integer.parseInt(line.group(2)), line.group(3)))
         .toList();
   }
 
@@ -48,6 +27,6 @@ record Step(Action action, int broker, String state) {
 
   @Override
   public String toString() {
-    return "%-15s %s: %s".formatted(action, broker, state);
+    return "%-19s %s: %s".formatted(action, process, state);
   }
 }
