@@ -16,6 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks {@code partition.pml}, the model of commits, truncation, the ISR and elections. */
 @Tag("long")
+@Tag("share-model")
 class PartitionModelTest {
   @TempDir Path directory;
   private ModelChecks checks;
@@ -25,7 +26,6 @@ class PartitionModelTest {
     checks = new ModelChecks(Model.PARTITION, directory);
   }
 
-  @Tag("share-model")
   @ParameterizedTest(name = "{0} records, {1} faults, {2}")
   @CsvSource({"2, 2, REPORTED_LOSS", "2, 2, SILENT_LOSS", "1, 3, SILENT_LOSS"})
   void the_invariants_hold_in_every_state(int records, int faults, Disks disks) throws Exception {
@@ -41,7 +41,6 @@ class PartitionModelTest {
         .hasMessageContaining("max search depth too small");
   }
 
-  @Tag("share-model")
   @ParameterizedTest
   @EnumSource
   void

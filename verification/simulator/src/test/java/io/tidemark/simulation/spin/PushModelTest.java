@@ -15,6 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Checks {@code push.pml}, the model of pushed records and of late, lost and reordered messages.
  */
 @Tag("long")
+@Tag("share-model")
 class PushModelTest {
   @TempDir Path directory;
   private ModelChecks checks;
@@ -24,13 +25,11 @@ class PushModelTest {
     checks = new ModelChecks(Model.PUSH, directory);
   }
 
-  @Tag("share-model")
   @Test
   void the_invariants_hold_in_every_state() throws Exception {
     checks.assertInvariantsHold(new Bounds(/* records= */ 3, /* faults= */ 2));
   }
 
-  @Tag("share-model")
   @ParameterizedTest
   @EnumSource
   void
