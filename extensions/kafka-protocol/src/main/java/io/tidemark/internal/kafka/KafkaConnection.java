@@ -8,7 +8,9 @@ import io.tidemark.internal.security.PrincipalQuota;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.network.NetworkReceive;
@@ -39,7 +41,8 @@ final class KafkaConnection implements ClientMemoryLimiter.Connection {
   private final ToLongFunction<KafkaConnection> partialRequestBytes;
   private final BiConsumer<KafkaConnection, String> closeWithWarning;
   private final Deque<RequestExchange> exchanges = new ArrayDeque<>();
-  private final long acceptedAtNanos = System.nanoTime();
+  private long handshakePeriodStartNanos = System.nanoTime();
+  private int handshakePeriod = 1;
   private String principal = "";
 
   /** The size of the response that is being sent, or 0 if there is none. */
@@ -101,8 +104,29 @@ final class KafkaConnection implements ClientMemoryLimiter.Connection {
     return exchange;
   }
 
-  boolean isAuthenticationOverdue(long nowNanos) {
-    return nowNanos - acceptedAtNanos > ConnectionLimits.HANDSHAKE_TIMEOUT_NANOS;
+  /**
+   * Returns whether the client's time for TLS and SASL is over. A client that has sent something
+   * during a period gets another one, because either side may be short of CPU time.
+   *
+   * @param hasProgressed returns whether the client has sent something since it was last called
+   */
+  boolean isAuthenticationOverdue(long nowNanos, BooleanSupplier hasProgressed) {
+    if (nowNanos - handshakePeriodStartNanos <= ConnectionLimits.HANDSHAKE_TIMEOUT_NANOS) {
+      return false;
+    }
+    if (handshakePeriod == ConnectionLimits.MAX_HANDSHAKE_PERIODS
+        || !hasProgressed.getAsBoolean()) {
+      return true;
+    }
+    handshakePeriod++;
+    handshakePeriodStartNanos = nowNanos;
+    return false;
+  }
+
+  /** Returns how much time the client has been given to authenticate so far. */
+  long authenticationTimeoutSeconds() {
+    return TimeUnit.NANOSECONDS.toSeconds(
+        handshakePeriod * ConnectionLimits.HANDSHAKE_TIMEOUT_NANOS);
   }
 
   /** Records the user as whom the client has authenticated, and looks up that user's quota. */

@@ -25,6 +25,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import org.apache.kafka.common.memory.SimpleMemoryPool;
 import org.apache.kafka.common.metrics.Metrics;
 import org.apache.kafka.common.network.ChannelBuilder;
@@ -137,7 +138,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
             "tidemark",
             Map.of(),
             /* metricsPerConnection= */ false,
-            /* recordTimePerConnection= */ false,
+            /* recordTimePerConnection= */ true,
             channelBuilder,
             receivePool,
             new SilentLogContext());
@@ -263,10 +264,17 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   /** Checks whether a new connection has authenticated, and closes it if that takes too long. */
   private void checkAuthentication(KafkaConnection connection) {
     KafkaChannel channel = channelOf(connection);
+    // The selector hides the bytes of a handshake, but spends time only on a channel that is
+    // active.
+    BooleanSupplier hasProgressed =
+        () -> channel != null && channel.getAndResetNetworkThreadTimeNanos() > 0;
     if (channel != null && channel.ready()) {
       completeAuthentication(connection, channel);
-    } else if (connection.isAuthenticationOverdue(System.nanoTime())) {
-      closeWithWarning(connection, "it did not authenticate within 3 s");
+    } else if (connection.isAuthenticationOverdue(System.nanoTime(), hasProgressed)) {
+      closeWithWarning(
+          connection,
+          "it did not authenticate within %s s"
+              .formatted(connection.authenticationTimeoutSeconds()));
     }
   }
 

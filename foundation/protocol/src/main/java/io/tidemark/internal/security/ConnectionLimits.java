@@ -34,6 +34,12 @@ public final class ConnectionLimits<C> {
   public static final long HANDSHAKE_TIMEOUT_NANOS = SECONDS.toNanos(3);
 
   /**
+   * How many periods of {@link #HANDSHAKE_TIMEOUT_NANOS} a handshake that makes progress may take.
+   * It bounds the time for which an unauthenticated peer can keep a connection by sending slowly.
+   */
+  public static final int MAX_HANDSHAKE_PERIODS = 3;
+
+  /**
    * Unauthenticated connections have their own limit, because each may hold the memory of a TLS
    * handshake.
    */

@@ -12,7 +12,9 @@ import io.tidemark.internal.kafka.Clients;
 import io.tidemark.internal.kafka.Tokens;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.io.UncheckedIOException;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -263,6 +265,31 @@ class KafkaSecurityTest {
 
       poll().until(() -> !isServed(expiring));
       assertTrue(isServed(renewed));
+    }
+  }
+
+  @Test
+  void a_slow_tls_handshake_is_closed_after_9_s_instead_of_3_s_while_it_makes_progress()
+      throws Exception {
+    byte[] headerOfA16KiBHandshakeRecord = {22, 3, 3, 64, 0};
+    long connectedAt = System.nanoTime();
+
+    try (Socket slowClient = new Socket("127.0.0.1", PORT)) {
+      OutputStream output = slowClient.getOutputStream();
+      output.write(headerOfA16KiBHandshakeRecord);
+      poll().until(() -> !sendsOneByte(output));
+    }
+
+    Duration openFor = Duration.ofNanos(System.nanoTime() - connectedAt);
+    assertTrue(openFor.toSeconds() >= 9, "closed after " + openFor);
+  }
+
+  private static boolean sendsOneByte(OutputStream output) {
+    try {
+      output.write(0);
+      return true;
+    } catch (IOException closed) {
+      return false;
     }
   }
 

@@ -47,9 +47,6 @@ public final class FramedConnection implements SelectorLoop.Selectable {
    */
   private static final int MAX_READS = 4;
 
-  /** Bounds the time for which an unauthenticated peer can keep a connection by sending slowly. */
-  private static final int MAX_TLS_HANDSHAKE_PERIODS = 3;
-
   /**
    * The maximum size of a proxy's read without TLS. It is small, because an unauthenticated peer
    * can make each connection buffer one such read.
@@ -175,7 +172,9 @@ public final class FramedConnection implements SelectorLoop.Selectable {
                 ConnectionLimits.HANDSHAKE_TIMEOUT_NANOS,
                 () -> {
                   boolean isProgressing = tls != null && lastReceivedAtNanos != receivedAtBefore;
-                  if (isProgressing && period < MAX_TLS_HANDSHAKE_PERIODS && !closed.isDone()) {
+                  if (isProgressing
+                      && period < ConnectionLimits.MAX_HANDSHAKE_PERIODS
+                      && !closed.isDone()) {
                     scheduleHandshakeDeadline(period + 1);
                   } else {
                     long seconds =
