@@ -56,6 +56,13 @@ final class DashboardApiClient {
     }
   }
 
+  /** The dashboard has rejected the request, so the address is right and the message says why. */
+  static final class RejectedException extends IOException {
+    private RejectedException(String message) {
+      super(message);
+    }
+  }
+
   String address() {
     return address;
   }
@@ -110,6 +117,8 @@ final class DashboardApiClient {
    * Sends a request with the dashboard's password, if one is set, and returns the JSON response.
    *
    * @throws UnavailableException if the node responds with status 503, so that a retry may succeed
+   * @throws RejectedException if the password is missing or wrong, or the dashboard reports an
+   *     error
    * @throws IOException if the connection fails, or the response lacks {@code requiredField}
    */
   private static JsonNode fetch(
@@ -135,17 +144,22 @@ final class DashboardApiClient {
             ? connection.getInputStream()
             : connection.getErrorStream()) {
       if (statusCode == HttpURLConnection.HTTP_UNAUTHORIZED) {
-        throw new IOException(
-            "it needs the dashboard's password in the variable " + PASSWORD_VARIABLE);
+        throw new RejectedException(
+            password == null
+                ? "the dashboard requires a password. Put the node's tidemark.management.password into the environment variable "
+                    + PASSWORD_VARIABLE
+                : "the dashboard has rejected the password in the environment variable %s. It must be the node's tidemark.management.password"
+                    .formatted(PASSWORD_VARIABLE));
       }
       boolean isJson = body != null && "application/json".equals(connection.getContentType());
       JsonNode response = isJson ? mapper.readTree(body) : mapper.createObjectNode();
       if (!response.has(requiredField)) {
         String error =
             response.path("error").asText("an unknown answer with HTTP status " + statusCode);
-        throw statusCode == HttpURLConnection.HTTP_UNAVAILABLE
-            ? new UnavailableException(error)
-            : new IOException(error);
+        if (statusCode == HttpURLConnection.HTTP_UNAVAILABLE) {
+          throw new UnavailableException(error);
+        }
+        throw response.has("error") ? new RejectedException(error) : new IOException(error);
       }
       return response;
     }

@@ -72,10 +72,7 @@ public final class StatusCommand implements Callable<Integer> {
           status.healthy() ? 0 : 1,
           json ? UntrustedText.escape(response.toString()) : StatusFormatter.format(status));
     } catch (IOException e) {
-      String reason = e instanceof UnknownHostException ? "unknown host" : e.getMessage();
-      String text =
-          "No status from %s: %s. Check that this is a node's management port (node --http), or ask another node"
-              .formatted(api.address(), reason);
+      String text = "No status from %s: %s".formatted(api.address(), explain(e));
       return new Outcome(
           NO_STATUS_EXIT_CODE,
           UntrustedText.escape(
@@ -83,5 +80,20 @@ public final class StatusCommand implements Callable<Integer> {
                   ? mapper.createObjectNode().put("healthy", false).put("summary", text).toString()
                   : text));
     }
+  }
+
+  /** Returns the reason of a failure with its advice, which depends on who has responded. */
+  private static String explain(IOException failure) {
+    String reason =
+        failure instanceof UnknownHostException
+            ? "unknown host"
+            : String.valueOf(failure.getMessage());
+    if (failure instanceof DashboardApiClient.RejectedException) {
+      return reason;
+    }
+    return failure instanceof DashboardApiClient.UnavailableException
+        ? reason + ". Try again, or ask another node"
+        : reason
+            + ". Check that this is a node's management port (node --http), or ask another node";
   }
 }
