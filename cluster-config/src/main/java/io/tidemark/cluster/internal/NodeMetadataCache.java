@@ -147,14 +147,14 @@ public final class NodeMetadataCache {
   }
 
   /**
-   * Returns whether a controller is active, this broker is registered and unfenced, and the cluster
-   * is not being restored from a backup.
+   * Returns whether a controller was recently active, this broker is registered and unfenced, and
+   * the cluster is not being restored from a backup. The controller's address may be unknown,
+   * because an election would otherwise make all nodes unready at the same moment.
    */
   public boolean isReady() {
     MetadataImage metadata = image;
     RegisteredBroker self = metadata.brokers().get(brokerId);
-    return controllerAddress != null
-        && !isControllerSilent()
+    return !isControllerSilent()
         && isRegistered(metadata)
         && !metadata.backups().isClosedForRestore()
         && self != null

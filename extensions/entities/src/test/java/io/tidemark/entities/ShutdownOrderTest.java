@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import akka.Done;
+import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -18,6 +19,7 @@ import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.SingletonActor;
 import akka.persistence.query.Offset;
 import akka.stream.javadsl.Source;
+import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
@@ -32,6 +34,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -61,14 +64,32 @@ class ShutdownOrderTest {
       }
       """;
 
+  /**
+   * Keeps a dead node in the Akka cluster for the whole test. Akka's phases then run until they
+   * time out, so they are short again.
+   */
+  private static final String DEAD_NODE_STAYS_A_MEMBER =
+      """
+      akka.cluster.split-brain-resolver { stable-after = 10 minutes, down-all-when-unstable = off }
+      akka.coordinated-shutdown.phases {
+        before-cluster-shutdown.timeout = 20 s
+        cluster-sharding-shutdown-region.timeout = 4 s
+        cluster-exiting.timeout = 4 s
+      }
+      """;
+
   private static final EntityTypeKey<String> KEY = EntityTypeKey.create(String.class, "Worker");
   private static final Duration TIME_TO_LIVE = Duration.ofMinutes(10);
 
   /** The outcome of the last work of each running entity and singleton, by node and name. */
   private final Map<String, CompletableFuture<Done>> lastWork = new ConcurrentHashMap<>();
 
+  /** The entities and singletons that have received their stop message, by node and name. */
+  private final Set<String> toldToStop = ConcurrentHashMap.newKeySet();
+
   private final Map<Integer, Application> applications = new ConcurrentHashMap<>();
   private volatile boolean singletonsStopAtOnce;
+  private volatile boolean entitiesNeverStop;
   private TidemarkTestKit kit;
 
   private final class Application {
@@ -113,8 +134,12 @@ class ShutdownOrderTest {
                 .onMessageEquals(
                     "stop",
                     () -> {
+                      toldToStop.add(nodeId + "/" + name);
                       if (singletonsStopAtOnce && name.equals("singleton")) {
                         return Behaviors.stopped();
+                      }
+                      if (entitiesNeverStop && !name.equals("singleton")) {
+                        return Behaviors.same();
                       }
                       context.pipeToSelf(
                           mayWork
@@ -222,6 +247,24 @@ class ShutdownOrderTest {
   }
 
   @Test
+  void a_singleton_can_use_tidemark_while_it_stops_although_an_entity_never_stops() {
+    // The shard region gives up on the entity only after the replicas have stopped.
+    String settings =
+        """
+        akka.coordinated-shutdown.phases {
+          before-cluster-shutdown.timeout = 12 s
+          cluster-sharding-shutdown-region.timeout = 15 s
+        }
+        """;
+    start(TidemarkTestKit.singleNode().withSettings(id -> settings), 1);
+    entitiesNeverStop = true;
+
+    kit.stop(1);
+
+    assertThat(lastWorkOf("1/singleton")).isCompleted();
+  }
+
+  @Test
   void nodes_that_stop_shortly_after_another_node_wait_for_the_singleton_of_that_node() {
     start(TidemarkTestKit.threeNodes(), 3);
     int first = nodeOfSingleton();
@@ -299,5 +342,78 @@ class ShutdownOrderTest {
     List.of(1, 2, 3).stream().map(this::stopInBackground).toList().forEach(CompletableFuture::join);
 
     assertThat(lastWorkOf(".*")).isCompleted();
+  }
+
+  @Test
+  void entities_and_singletons_can_use_tidemark_while_they_stop_beside_a_dead_peer() {
+    start(TidemarkTestKit.threeNodes().withSettings(id -> DEAD_NODE_STAYS_A_MEMBER), 3);
+    int stopping = nodeOfSingleton();
+    killPeerOf(stopping);
+
+    kit.stop(stopping);
+
+    assertThat(lastWorkOf(stopping + "/singleton")).isCompleted();
+    assertThat(lastWorkOf(stopping + "/entity-.*")).isCompleted();
+  }
+
+  @Test
+  void a_stopping_node_does_not_rely_on_a_new_process_at_the_address_of_a_dead_voter() {
+    start(TidemarkTestKit.threeNodes().withSettings(id -> DEAD_NODE_STAYS_A_MEMBER), 3);
+    int stopping = nodeOfSingleton();
+    Address address = killPeerOf(stopping);
+    String settings =
+        """
+        akka.actor.provider = cluster
+        akka.remote.artery.canonical { hostname = "%s", port = %s }
+        tidemark.auto-start = off
+        """
+            .formatted(address.getHost().orElseThrow(), address.getPort().orElseThrow());
+    ActorSystem<Void> newProcess =
+        ActorSystem.create(
+            Behaviors.empty(), address.system(), ConfigFactory.parseString(settings));
+    try {
+      // A lookup in the other direction makes the stopping node accept messages from the address.
+      String clusterDaemon = kit.node(stopping).address() + "/system/cluster";
+      result(
+          newProcess
+              .classicSystem()
+              .actorSelection(clusterDaemon)
+              .resolveOne(Duration.ofMinutes(1)));
+
+      kit.stop(stopping);
+
+      assertThat(lastWorkOf(stopping + "/.*")).isCompleted();
+    } finally {
+      newProcess.terminate();
+      result(newProcess.getWhenTerminated());
+    }
+  }
+
+  @Test
+  void
+      entities_and_singletons_get_their_stop_messages_beside_a_dead_peer_that_nobody_has_noticed() {
+    String settings =
+        DEAD_NODE_STAYS_A_MEMBER
+            + "akka.cluster.failure-detector.acceptable-heartbeat-pause = 10 minutes";
+    start(TidemarkTestKit.threeNodes().withSettings(id -> settings), 3);
+    int stopping = nodeOfSingleton();
+    kit.kill(stopping % 3 + 1);
+
+    kit.stop(stopping);
+
+    assertThat(toldToStop)
+        .containsAll(
+            lastWork.keySet().stream().filter(it -> it.startsWith(stopping + "/")).toList());
+  }
+
+  /** Kills another node, waits until this node has noticed, and returns the dead node's address. */
+  private Address killPeerOf(int nodeId) {
+    int peer = nodeId % 3 + 1;
+    Address address = kit.node(peer).address();
+    kit.kill(peer);
+    await()
+        .atMost(Duration.ofSeconds(60))
+        .until(() -> !Cluster.get(kit.node(nodeId)).state().getUnreachable().isEmpty());
+    return address;
   }
 }

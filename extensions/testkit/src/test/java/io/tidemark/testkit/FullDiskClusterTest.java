@@ -129,7 +129,8 @@ class FullDiskClusterTest {
               cluster
                   .client()
                   .createTopic("t".repeat(200) + topics.incrementAndGet(), 1, 1, Map.of());
-              return LocalCluster.IDS.stream().noneMatch(id -> Node.of(cluster.node(id)).isReady());
+              return LocalCluster.IDS.stream()
+                  .noneMatch(id -> Node.of(cluster.node(id)).isController());
             });
     Files.delete(disk.resolve("ballast"));
 

@@ -96,7 +96,7 @@ public final class BrokerCore {
   private final DiskHealthMonitor diskHealth;
   private final ControllerRequestForwarder forwarder;
   private final BrokerMetadataCache metadataCache = new BrokerMetadataCache();
-  private final ReadinessReporter readiness;
+  private final FencingReporter fencingReporter;
   private final BrokerTickSchedule ticks = new BrokerTickSchedule();
   private final DeletedTopicNames deletedTopics = new DeletedTopicNames();
 
@@ -136,7 +136,7 @@ public final class BrokerCore {
     this.repairs = new DamagedLogRepairer(self, setup.quarantined());
     this.diskHealth = new DiskHealthMonitor(self, MILLISECONDS.toNanos(setup.flushTimeMaxMs()));
     this.forwarder = new ControllerRequestForwarder(requestIds);
-    this.readiness = new ReadinessReporter(self, voterCount);
+    this.fencingReporter = new FencingReporter(self, voterCount);
   }
 
   /**
@@ -230,7 +230,7 @@ public final class BrokerCore {
     restartFailedReplicas(nowNanos);
     reconcileReplicas(nowNanos, effects);
     if (!isShutdownPending && !isShutDown()) {
-      readiness.nextReport(image, brokerEpoch(), nowNanos).ifPresent(effects::add);
+      fencingReporter.nextReport(image, brokerEpoch()).ifPresent(effects::add);
     }
     maybeCompleteShutdown(effects);
   }
@@ -244,7 +244,6 @@ public final class BrokerCore {
     deletedTopics.handleMetadataChange(change);
     views.handleMetadataChange(change);
     logFailures.handleMetadataChange(change);
-    readiness.handleMetadataChange(change);
     reconcileReplicas(nowNanos, effects);
   }
 

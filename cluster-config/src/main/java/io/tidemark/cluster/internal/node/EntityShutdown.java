@@ -1,14 +1,12 @@
 package io.tidemark.cluster.internal.node;
 
 import akka.Done;
-import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.Cluster;
-import akka.cluster.ClusterEvent;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.pattern.Patterns;
@@ -18,12 +16,10 @@ import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.supervision.LateShutdownTasks;
 import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
@@ -61,24 +57,20 @@ final class EntityShutdown {
    */
   private static final String RELYING_ON_OTHERS = "tidemark-relying-on-others";
 
-  /** The name of Akka's own actor that exists on each member, and so marks a node that is alive. */
-  private static final String CLUSTER_DAEMON = "cluster";
-
   /** The part of the phase's timeout that is left for the handover of the partitions. */
   private static final Duration HANDOVER_TIME = Duration.ofSeconds(3);
 
-  private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
   private static final Set<MemberStatus> STARTING =
       Set.of(MemberStatus.joining(), MemberStatus.weaklyUp());
   private static final Set<MemberStatus> LEAVING =
       Set.of(MemberStatus.leaving(), MemberStatus.exiting());
-  private static final Set<MemberStatus> GONE = Set.of(MemberStatus.down(), MemberStatus.removed());
 
   private final ActorSystem<?> system;
   private final Cluster cluster;
   private final Supplier<List<String>> voters;
   private final LocalEntities entities;
+  private final MemberLookup members;
   private final CompletableFuture<Done> entitiesStopped = new CompletableFuture<>();
   private final CompletableFuture<Done> exited = new CompletableFuture<>();
   private final CompletableFuture<Done> finished = new CompletableFuture<>();
@@ -99,6 +91,7 @@ final class EntityShutdown {
     this.cluster = Cluster.get(system);
     this.voters = voters;
     this.entities = new LocalEntities(system);
+    this.members = new MemberLookup(system);
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
     shutdown.addTask(
         CoordinatedShutdown.PhaseBeforeServiceUnbind(),
@@ -118,6 +111,7 @@ final class EntityShutdown {
           exited.complete(Done.done());
           return exited;
         });
+    new BlockedHandover(system, this::isGraceful).addShutdownTasks();
   }
 
   /**
@@ -136,7 +130,7 @@ final class EntityShutdown {
         && !FatalFailureMonitor.get(system).hasFailed()
         && !cluster.isTerminated()
         && !STARTING.contains(status)
-        && !GONE.contains(status);
+        && !MemberLookup.GONE.contains(status);
   }
 
   /** Starts the marker actors that show other nodes that this node is shutting down gracefully. */
@@ -173,39 +167,30 @@ final class EntityShutdown {
     finished.completeOnTimeout(Done.done(), availableMillis, TimeUnit.MILLISECONDS);
     singletonStopDeadline.completeOnTimeout(
         Done.done(), availableMillis * 2 / 3, TimeUnit.MILLISECONDS);
-    findOtherLiveMembers()
+    List<Member> others = members.others();
+    findDeadMembers(others)
         .thenCompose(
-            others ->
-                findNodesWithMarker(STOPPING, addressesOf(others))
-                    .thenCompose(stoppingNodes -> stopEntitiesIfNeeded(others, stoppingNodes)))
+            dead -> {
+              List<Member> live = others.stream().filter(it -> !dead.contains(it)).toList();
+              return members
+                  .findWithActor(STOPPING, live)
+                  .thenCompose(
+                      stopping ->
+                          stopEntitiesIfNeeded(live, stopping, BlockedHandover.isCausedBy(dead)));
+            })
         .whenComplete((done, failure) -> finished.complete(Done.done()));
     return finished;
   }
 
   /**
-   * Returns the other members that are alive. Akka still lists a member as unreachable for a while
-   * after a network fault has ended, so such a member counts if it responds. Otherwise, this node
-   * would stop its singletons without handing them over.
+   * Returns those of the members that are dead. Akka still lists a member as unreachable for a
+   * while after a network fault has ended, so such a member is alive if it responds. Otherwise,
+   * this node would stop its singletons without handing them over.
    */
-  private CompletionStage<List<Member>> findOtherLiveMembers() {
-    ClusterEvent.CurrentClusterState state = cluster.state();
-    List<Member> others = new ArrayList<>();
-    for (Member member : state.getMembers()) {
-      if (!GONE.contains(member.status()) && !member.address().equals(cluster.selfAddress())) {
-        others.add(member);
-      }
-    }
-    List<Member> unreachable = others.stream().filter(state.getUnreachable()::contains).toList();
-    return findNodesWithMarker(CLUSTER_DAEMON, addressesOf(unreachable))
-        .thenApply(
-            responding ->
-                others.stream()
-                    .filter(it -> !unreachable.contains(it) || responding.contains(it.address()))
-                    .toList());
-  }
-
-  private static List<Address> addressesOf(List<Member> members) {
-    return members.stream().map(Member::address).toList();
+  private CompletionStage<List<Member>> findDeadMembers(List<Member> others) {
+    Set<Member> unreachable = cluster.state().getUnreachable();
+    return members.findSilent(
+        others.stream().filter(it -> unreachable.contains(it) || members.isReplaced(it)).toList());
   }
 
   /**
@@ -213,17 +198,15 @@ final class EntityShutdown {
    * majority of the voters keeps running.
    */
   private CompletionStage<Done> stopEntitiesIfNeeded(
-      List<Member> others, List<Address> stoppingNodes) {
-    List<Address> stayingNodes =
-        others.stream()
-            .filter(it -> !LEAVING.contains(it.status()))
-            .map(Member::address)
-            .filter(it -> !stoppingNodes.contains(it))
+      List<Member> liveNodes, List<Member> stoppingNodes, boolean isHandoverBlocked) {
+    List<Member> stayingNodes =
+        liveNodes.stream()
+            .filter(it -> !LEAVING.contains(it.status()) && !stoppingNodes.contains(it))
             .toList();
     List<String> allVoters = voters.get();
     long stayingVoters =
         stayingNodes.stream()
-            .map(BrokerShardAllocationStrategy::hostPort)
+            .map(it -> BrokerShardAllocationStrategy.hostPort(it.address()))
             .filter(allVoters::contains)
             .count();
     if (2 * stayingVoters > allVoters.size()) {
@@ -231,13 +214,20 @@ final class EntityShutdown {
       return CompletableFuture.completedFuture(Done.done());
     }
     boolean hasSuccessor = !stayingNodes.isEmpty();
-    return entities
-        .stopRegions(hasSuccessor)
+    CompletionStage<Done> regionsStopped = entities.stopRegions(hasSuccessor);
+    if (isHandoverBlocked) {
+      entities.stopShards();
+    }
+    return regionsStopped
+        // An entity that never stops must not keep the singletons from getting their stop messages.
+        .applyToEither(singletonStopDeadline, done -> done)
         // A node that began to stop earlier still needs the cluster, and may hand a singleton over
         // to this node.
         .thenCompose(
             stopped -> awaitMarkerRemoval(RELYING_ON_OTHERS, stoppingNodes, singletonStopDeadline))
-        .thenCompose(othersHaveExited -> stopSingletonsAndClose(hasSuccessor))
+        .thenCompose(
+            othersHaveExited ->
+                stopSingletonsAndClose(hasSuccessor && !isHandoverBlocked, regionsStopped))
         .thenCompose(
             closed -> {
               entitiesStopped.complete(Done.done());
@@ -249,20 +239,25 @@ final class EntityShutdown {
    * Stops this node's singletons and then closes its producers and locks, unless Akka still has to
    * hand a singleton over to a node that keeps running.
    */
-  private CompletionStage<Done> stopSingletonsAndClose(boolean hasSuccessor) {
-    if (hasSuccessor && entities.hasSingletons()) {
+  private CompletionStage<Done> stopSingletonsAndClose(
+      boolean canHandOver, CompletionStage<Done> regionsStopped) {
+    if (canHandOver && entities.hasSingletons()) {
       // Akka must hand the singletons over later, so their producers and locks stay open.
-      return CompletableFuture.completedFuture(Done.done());
+      return regionsStopped;
     }
-    return entities.stopSingletons().thenCompose(stopped -> LateShutdownTasks.get(system).run());
+    return entities
+        .stopSingletons()
+        .thenCompose(stopped -> regionsStopped)
+        .thenCompose(stopped -> LateShutdownTasks.get(system).run());
   }
 
   /**
    * Polls the nodes until none of them has the named marker actor, or the timeout has completed.
    */
   private CompletionStage<Done> awaitMarkerRemoval(
-      String marker, List<Address> nodes, CompletableFuture<Done> timeout) {
-    return findNodesWithMarker(marker, nodes)
+      String marker, List<Member> nodes, CompletableFuture<Done> timeout) {
+    return members
+        .findWithActor(marker, nodes)
         .thenCompose(
             remainingNodes -> {
               if (remainingNodes.isEmpty() || timeout.isDone()) {
@@ -274,23 +269,5 @@ final class EntityShutdown {
                       system,
                       () -> awaitMarkerRemoval(marker, remainingNodes, timeout)));
             });
-  }
-
-  /** Returns the nodes on which the marker actor with this name exists. */
-  private CompletionStage<List<Address>> findNodesWithMarker(String name, List<Address> nodes) {
-    Set<Address> found = ConcurrentHashMap.newKeySet();
-    List<CompletableFuture<?>> lookups = new ArrayList<>();
-    for (Address node : nodes) {
-      lookups.add(
-          ForeignStages.detach(
-                  system
-                      .classicSystem()
-                      .actorSelection(node + "/system/" + name)
-                      .resolveOne(RESPONSE_TIMEOUT))
-              .thenRun(() -> found.add(node))
-              .toCompletableFuture());
-    }
-    return CompletableFuture.allOf(lookups.toArray(CompletableFuture<?>[]::new))
-        .handle((all, notFound) -> List.copyOf(found));
   }
 }

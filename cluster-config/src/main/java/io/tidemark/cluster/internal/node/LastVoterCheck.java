@@ -20,19 +20,25 @@ final class LastVoterCheck {
    *
    * @param selfAddress the address of the stopping node
    * @param controllerAddress the address of the active controller; null when it is not known
-   * @param deadBrokerIds the brokers whose processes have exited, or that are leaving the Akka
-   *     cluster
+   * @param deadBrokerIds the brokers whose processes have exited
+   * @param leavingUids the UIDs of the members that are leaving the Akka cluster. A new process may
+   *     already have registered with such a member's address
    */
   static boolean isQuorumLost(
       String selfAddress,
       List<String> voterAddresses,
       @Nullable String controllerAddress,
       Collection<RegisteredBroker> brokers,
-      Set<Integer> deadBrokerIds) {
+      Set<Integer> deadBrokerIds,
+      Set<Long> leavingUids) {
     List<String> stoppedVoters =
         brokers.stream()
             .filter(it -> !it.address().equals(selfAddress))
-            .filter(it -> deadBrokerIds.contains(it.id()) || it.shuttingDown())
+            .filter(
+                it ->
+                    deadBrokerIds.contains(it.id())
+                        || leavingUids.contains(it.uid())
+                        || it.shuttingDown())
             .map(RegisteredBroker::address)
             .filter(voterAddresses::contains)
             .toList();

@@ -8,13 +8,18 @@ import akka.actor.typed.ActorSystem;
 import akka.cluster.Cluster;
 import akka.cluster.sharding.ClusterSharding;
 import akka.cluster.sharding.ClusterShardingGuardian;
+import akka.cluster.sharding.ShardCoordinator$Internal$BeginHandOff;
+import akka.cluster.sharding.ShardCoordinator$Internal$HandOff;
 import akka.cluster.sharding.ShardRegion;
 import akka.cluster.singleton.ClusterSingletonManager;
 import akka.stream.javadsl.Source;
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import io.tidemark.internal.dispatch.ForeignStages;
+import java.net.URLDecoder;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -27,7 +32,8 @@ import scala.jdk.javaapi.CollectionConverters;
  *
  * <p>Akka stops them only after this node's replicas have stopped. If no other nodes remain to
  * serve the journal and the producers, their last writes would fail. {@link EntityShutdown} detects
- * that situation, and then uses this class to stop them first.
+ * that situation, and then uses this class to stop them first. So does {@link BlockedHandover} when
+ * a dead member keeps Akka from stopping them at all.
  */
 record LocalEntities(ActorSystem<?> system) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
@@ -40,12 +46,7 @@ record LocalEntities(ActorSystem<?> system) {
    * @param hasSuccessor whether a node keeps running, and so could receive the buffered messages
    */
   CompletionStage<Done> stopRegions(boolean hasSuccessor) {
-    ClusterSharding sharding = ClusterSharding.get(system);
-    List<ActorRef> regions =
-        sharding.getShardTypeNames().stream()
-            .filter(type -> !type.equals(ReplicaSharding.KEY.name()))
-            .map(sharding::shardRegion)
-            .toList();
+    List<ActorRef> regions = regions();
     regions.forEach(it -> it.tell(ShardRegion.gracefulShutdownInstance(), ActorRef.noSender()));
     return whenShardsHaveStopped(regions)
         .thenApply(
@@ -57,15 +58,39 @@ record LocalEntities(ActorSystem<?> system) {
             });
   }
 
+  /**
+   * Stops the shards of the regions that are shutting down, without their coordinator. It would
+   * send the same messages, but only after the regions of all members have responded.
+   */
+  void stopShards() {
+    for (ActorRef region : regions()) {
+      for (ActorRef shard : childrenOf(region)) {
+        String shardId = URLDecoder.decode(shard.path().name(), StandardCharsets.UTF_8);
+        region.tell(new ShardCoordinator$Internal$BeginHandOff(shardId), ActorRef.noSender());
+        region.tell(new ShardCoordinator$Internal$HandOff(shardId), ActorRef.noSender());
+      }
+    }
+  }
+
+  private List<ActorRef> regions() {
+    ClusterSharding sharding = ClusterSharding.get(system);
+    return sharding.getShardTypeNames().stream()
+        .filter(type -> !type.equals(ReplicaSharding.KEY.name()))
+        .map(sharding::shardRegion)
+        .toList();
+  }
+
   private CompletionStage<Done> whenShardsHaveStopped(List<ActorRef> regions) {
     return ForeignStages.detach(
         Source.tick(POLL_INTERVAL, POLL_INTERVAL, regions)
-            .takeWhile(all -> all.stream().anyMatch(LocalEntities::hasChildren))
+            .takeWhile(all -> all.stream().anyMatch(it -> !childrenOf(it).isEmpty()))
             .run(system));
   }
 
-  private static boolean hasChildren(ActorRef actor) {
-    return actor instanceof ActorRefWithCell parent && parent.children().nonEmpty();
+  private static Collection<ActorRef> childrenOf(ActorRef actor) {
+    return actor instanceof ActorRefWithCell parent
+        ? CollectionConverters.asJavaCollection(parent.children())
+        : List.of();
   }
 
   boolean hasSingletons() {
@@ -74,7 +99,7 @@ record LocalEntities(ActorSystem<?> system) {
 
   /**
    * Stops the singletons through their managers, which know their stop messages. A manager then no
-   * longer responds to its successor, so call this only if all nodes are stopping.
+   * longer responds to its successor, so call this only if no handover is possible.
    */
   CompletableFuture<Void> stopSingletons() {
     List<ActorRef> singletons = singletons();
@@ -102,7 +127,7 @@ record LocalEntities(ActorSystem<?> system) {
         || hasActorClass(parent, ClusterShardingGuardian.class)) {
       return Stream.empty();
     }
-    Stream<ActorRef> children = CollectionConverters.asJavaCollection(parent.children()).stream();
+    Stream<ActorRef> children = childrenOf(root).stream();
     if (hasActorClass(parent, ClusterSingletonManager.class)) {
       // A manager's other children are anonymous helper actors.
       return children.filter(child -> !child.path().name().startsWith("$"));

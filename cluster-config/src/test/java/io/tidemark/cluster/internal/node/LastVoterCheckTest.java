@@ -39,7 +39,7 @@ class LastVoterCheckTest {
             broker(0, /* shuttingDown= */ true),
             broker(1, otherStops),
             broker(2, /* shuttingDown= */ false));
-    return LastVoterCheck.isQuorumLost("a:1", VOTERS, controller, brokers, Set.of(dead));
+    return LastVoterCheck.isQuorumLost("a:1", VOTERS, controller, brokers, Set.of(dead), Set.of());
   }
 
   @Test
@@ -62,5 +62,19 @@ class LastVoterCheckTest {
   @Test
   void a_stopping_node_is_not_the_last_voter_while_the_active_controller_is_still_running() {
     assertEquals(false, isLast(/* controller= */ "c:1", /* otherStops= */ true, /* dead...= */ 1));
+  }
+
+  @Test
+  void a_leaving_member_counts_as_a_stopped_voter_but_a_new_process_at_its_address_does_not() {
+    RegisteredBroker running = broker(1, /* shuttingDown= */ false);
+    List<RegisteredBroker> brokers = List.of(running, broker(2, /* shuttingDown= */ true));
+    long predecessorUid = running.uid() + 100;
+
+    assertEquals(true, isLast(brokers, /* leavingUid= */ running.uid()));
+    assertEquals(false, isLast(brokers, /* leavingUid= */ predecessorUid));
+  }
+
+  private static boolean isLast(List<RegisteredBroker> brokers, long leavingUid) {
+    return LastVoterCheck.isQuorumLost("a:1", VOTERS, "a:1", brokers, Set.of(), Set.of(leavingUid));
   }
 }

@@ -4,6 +4,7 @@ import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.retry.Backoff;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
@@ -18,11 +19,13 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Logs what a node waits for, when its start or its stop takes more than 10 seconds. It has its own
- * thread, because Akka's may be the ones that hang.
+ * Logs when a starting node has become ready, and what a node waits for when its start or its stop
+ * takes more than 10 seconds. It has its own thread, because Akka's may be the ones that hang.
  */
-final class SlowLifecycleLogger {
-  private static final Logger LOG = EscapingLogger.of(SlowLifecycleLogger.class);
+final class LifecycleLogger {
+  private static final Logger LOG = EscapingLogger.of(LifecycleLogger.class);
+  private static final Logger BROKER_LOG = EscapingLogger.of(NodeLoggerNames.BROKER);
+  private static final long POLL_INTERVAL_MS = 250;
   private static final long MAX_LOG_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** What the node waits for in each phase of Akka's coordinated shutdown. */
@@ -55,7 +58,7 @@ final class SlowLifecycleLogger {
    *
    * @param initialDelay how long a start or stop may take before it is logged
    */
-  SlowLifecycleLogger(ActorSystem<?> system, int brokerId, Duration initialDelay) {
+  LifecycleLogger(ActorSystem<?> system, int brokerId, Duration initialDelay) {
     this.failureMonitor = FatalFailureMonitor.get(system);
     this.brokerId = brokerId;
     this.initialDelay = initialDelay;
@@ -64,13 +67,13 @@ final class SlowLifecycleLogger {
     WAIT_REASON_BY_PHASE.forEach(
         (phase, reason) ->
             shutdown.addTask(phase, "tidemark-log", () -> enterShutdownPhase(reason)));
-    startLoggingThread("starting", () -> isStopping.get() ? null : startupWaitReason.get());
+    failureMonitor.startThread("tidemark-starting", this::logStart);
   }
 
   /**
    * Sets the source of the reason that is logged while the start is slow.
    *
-   * @param reason describes what the start is waiting for, or returns null once it is complete
+   * @param reason describes what the start is waiting for, or returns null if the node is ready
    */
   void setStartupWaitReason(Supplier<@Nullable String> reason) {
     startupWaitReason = reason;
@@ -80,34 +83,49 @@ final class SlowLifecycleLogger {
   private CompletableFuture<Done> enterShutdownPhase(String reason) {
     shutdownWaitReason = reason;
     if (!isStopping.getAndSet(true)) {
-      startLoggingThread("stopping", () -> shutdownWaitReason);
+      failureMonitor.startThread(
+          "tidemark-stopping", () -> logUntilDone("stopping", () -> shutdownWaitReason));
     }
     return CompletableFuture.completedFuture(Done.getInstance());
   }
 
-  private void startLoggingThread(String activity, Supplier<@Nullable String> waitReason) {
-    failureMonitor.startThread("tidemark-" + activity, () -> logUntilDone(activity, waitReason));
+  private void logStart() {
+    boolean isDone =
+        logUntilDone("starting", () -> isStopping.get() ? null : startupWaitReason.get());
+    if (isDone && !isStopping.get()) {
+      BROKER_LOG.info("Node {} ready: it has joined the cluster and caught up", brokerId);
+    }
   }
 
   /**
-   * Logs the supplier's reason at growing intervals, until it returns null or the actor system
-   * terminates.
+   * Logs the supplier's reason at growing intervals. Returns true as soon as the supplier returns
+   * null, and false if the actor system terminates first.
    */
-  private void logUntilDone(String activity, Supplier<@Nullable String> waitReason) {
+  private boolean logUntilDone(String activity, Supplier<@Nullable String> waitReason) {
     long startedAtNanos = System.nanoTime();
     Backoff logInterval = new Backoff(initialDelay.toNanos(), MAX_LOG_INTERVAL_NANOS);
+    long nextLogAfterNanos = logInterval.nextDelay();
     try {
-      while (!terminated.await(logInterval.nextDelay(), TimeUnit.NANOSECONDS)) {
+      while (!terminated.await(POLL_INTERVAL_MS, TimeUnit.MILLISECONDS)) {
         String reason = waitReason.get();
         if (reason == null) {
-          return;
+          return true;
         }
-        long seconds = TimeUnit.NANOSECONDS.toSeconds(System.nanoTime() - startedAtNanos);
-        LOG.info(
-            "Node {} is still {} after {} s: it waits for {}", brokerId, activity, seconds, reason);
+        long elapsedNanos = System.nanoTime() - startedAtNanos;
+        if (elapsedNanos >= nextLogAfterNanos) {
+          nextLogAfterNanos = elapsedNanos + logInterval.nextDelay();
+          long seconds = TimeUnit.NANOSECONDS.toSeconds(elapsedNanos);
+          LOG.info(
+              "Node {} is still {} after {} s: it waits for {}",
+              brokerId,
+              activity,
+              seconds,
+              reason);
+        }
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+    return false;
   }
 }

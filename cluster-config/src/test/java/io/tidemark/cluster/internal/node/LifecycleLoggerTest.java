@@ -14,12 +14,11 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
-class SlowLifecycleLoggerTest {
+class LifecycleLoggerTest {
   private final ActorTestKit kit = ActorTestKit.create();
-  private final Logger logger = (Logger) LoggerFactory.getLogger(SlowLifecycleLogger.class);
+  private final Logger logger = (Logger) LoggerFactory.getLogger(LifecycleLogger.class);
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
-  private final SlowLifecycleLogger log =
-      new SlowLifecycleLogger(kit.system(), 3, Duration.ofMillis(10));
+  private final LifecycleLogger log = new LifecycleLogger(kit.system(), 3, Duration.ofMillis(10));
   private final CompletableFuture<Done> shards = new CompletableFuture<>();
 
   @AfterEach
