@@ -1,5 +1,7 @@
 package io.tidemark.multijvm;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
@@ -11,6 +13,7 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.PartitionDescription;
+import io.tidemark.internal.channel.DataChannels;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -34,10 +37,17 @@ import scala.concurrent.duration.FiniteDuration;
  * <p>A cut drops every message between two nodes while their processes go on, as a network does
  * that loses packets. Their liveness connections need not be cut: nothing is ever sent on them, and
  * a lost packet closes none.
+ *
+ * <p>Invariant: a spec passes only if its records travelled over the data connections, as in
+ * production, or over Artery alone if {@link #ARTERY_ONLY} is set. {@link #close} checks this.
  */
 final class ConductedCluster implements AutoCloseable {
   static final String BROKERS = "tidemark.test.brokers";
   static final String DIRECTORY = "tidemark.test.directory";
+
+  /** The system property that runs a spec without data connections if it is true. */
+  static final String ARTERY_ONLY = "tidemark.test.artery-only";
+
   static final List<Integer> IDS = List.of(1, 2, 3);
   static final int JVMS = 1 + 3;
   static final int ENDED_BY_CONDUCTOR = 42;
@@ -72,6 +82,9 @@ final class ConductedCluster implements AutoCloseable {
                       System.getProperty(DIRECTORY),
                       "tidemark.broker.id",
                       Integer.getInteger("multinode.index")))
+              .withFallback(
+                  ConfigFactory.parseString(
+                      Boolean.getBoolean(ARTERY_ONLY) ? "tidemark.data-connections = off" : ""))
               .withFallback(ConfigFactory.parseMap(settings))
               .withFallback(ConfigFactory.parseResources("tidemark-logging.conf"))
               .withFallback(ConfigFactory.parseResources("tidemark-node.conf")));
@@ -87,8 +100,8 @@ final class ConductedCluster implements AutoCloseable {
   private final List<Process> startedAgain = new ArrayList<>();
 
   /**
-   * Returns when all nodes are up. They use data connections, as in production, so the conductor
-   * refuses to cut their links.
+   * Returns when all nodes are up. Artery's test mode is disabled, as in production, so the
+   * conductor refuses to cut their links.
    *
    * @param settings of every node, which override the includes that an application has
    */
@@ -96,10 +109,7 @@ final class ConductedCluster implements AutoCloseable {
     this(settings, false);
   }
 
-  /**
-   * Starts a cluster whose links can be cut. That needs Artery's test mode, which disables the data
-   * connections, so use it only for tests of network partitions.
-   */
+  /** Starts a cluster in Artery's test mode, so that its links can be cut. */
   static ConductedCluster withNetworkFaults(Map<String, ?> settings) throws IOException {
     return new ConductedCluster(settings, true);
   }
@@ -204,7 +214,8 @@ final class ConductedCluster implements AutoCloseable {
 
   /**
    * Nothing that the one sends reaches the other. Both of them drop it, so that it does not matter
-   * what was on its way.
+   * what was on its way. Only the data connections still carry messages in the other direction,
+   * because Artery's test mode always blocks both.
    */
   void blockOneWay(int from, int to) throws Exception {
     confirm(jvm.testConductor().blackhole(role(from), role(to), Directions.SEND));
@@ -281,7 +292,22 @@ final class ConductedCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    startedAgain.forEach(Process::destroyForcibly);
-    jvm.multiNodeSpecAfterAll();
+    try {
+      assertRecordsTookTheExpectedPath();
+    } finally {
+      startedAgain.forEach(Process::destroyForcibly);
+      jvm.multiNodeSpecAfterAll();
+    }
+  }
+
+  /**
+   * Checks this JVM's data connections. In every spec, each node receives records as a leader or a
+   * follower, and the conductor receives them when it reads the topic.
+   */
+  private void assertRecordsTookTheExpectedPath() {
+    assertEquals(
+        !Boolean.getBoolean(ARTERY_ONLY),
+        DataChannels.get(system).hasReceivedRecords(),
+        "whether this JVM has received records over a data connection");
   }
 }

@@ -73,6 +73,7 @@ class HostChangesTest {
       remote.RemoteActorRefProvider
       remote.RemoteTransport
       remote.artery.ArteryTransport
+      remote.artery.SharedTestState
       """;
 
   @ParameterizedTest

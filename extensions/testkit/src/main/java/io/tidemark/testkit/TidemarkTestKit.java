@@ -32,10 +32,9 @@ import org.jspecify.annotations.Nullable;
  * that has not been started. A node that the split brain resolver has downed is restarted
  * automatically.
  *
- * <p>By default, and as in production, the nodes exchange records over Tidemark's own TCP
- * connections and not through Akka's remoting. A test that calls {@link #disconnect} or {@link
- * #isolate} must create the test kit with {@link #withNetworkFaults}, which sends the records
- * through Akka's remoting, whose test mode can drop messages.
+ * <p>As in production, the nodes exchange records over Tidemark's own TCP connections and not
+ * through Akka's remoting. A test that calls {@link #disconnect} or {@link #isolate} must create
+ * the test kit with {@link #withNetworkFaults}.
  */
 public final class TidemarkTestKit extends TestCluster {
   private final TestNodeSettings settings;
@@ -97,16 +96,12 @@ public final class TidemarkTestKit extends TestCluster {
   /**
    * Returns a test kit that supports {@link #disconnect} and {@link #isolate}.
    *
-   * <p>To drop messages, the test kit enables Artery's test mode, and that mode disables Tidemark's
-   * data connections. All records then travel through Artery, which is slower and which production
-   * nodes use only as a fallback, and nothing listens on {@code tidemark.ports.data}. This applies
-   * for as long as the test kit runs, not just during a network partition, so use this method only
-   * for tests that need one. {@link TidemarkProcesses} can partition the network without giving up
-   * the data connections.
+   * <p>To drop messages, the test kit enables Artery's test mode. Records still travel over
+   * Tidemark's data connections, which drop them between disconnected nodes. The connections
+   * themselves stay open, whereas {@link TidemarkProcesses} lets them time out.
    *
-   * <p>Do not set the test mode with {@link #withSettings(String)}. If {@code
-   * akka.remote.artery.advanced.test-mode} is enabled there without this method, or disabled
-   * despite it, {@link #start} throws an {@link IllegalArgumentException}.
+   * <p>If {@link #withSettings(String)} disables {@code akka.remote.artery.advanced.test-mode}
+   * despite this method, {@link #start} throws an {@link IllegalArgumentException}.
    */
   public TidemarkTestKit withNetworkFaults() {
     return new TidemarkTestKit(
@@ -271,8 +266,8 @@ public final class TidemarkTestKit extends TestCluster {
     InProcessNodes startedNodes = nodes();
     if (!networkFaults) {
       throw new IllegalStateException(
-          ("Cannot %s, because this test kit was created without network faults. Its nodes use the"
-                  + " same connections as in production, on which it cannot drop messages. Add"
+          ("Cannot %s, because this test kit was created without network faults. Its nodes run"
+                  + " without Artery's test mode, so it cannot drop their messages. Add"
                   + " withNetworkFaults() where you create the test kit, for example"
                   + " TidemarkTestKit.%s().withNetworkFaults().")
               .formatted(action, initialNodeCount == 1 ? "singleNode" : "threeNodes"));

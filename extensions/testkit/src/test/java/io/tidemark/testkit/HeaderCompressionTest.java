@@ -22,7 +22,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Artery begins to compress headers after a minute, which most tests do not last. Here it begins at
- * once. With network faults enabled, Artery also carries all records.
+ * once. The data connections are disabled, so that Artery also carries all records.
  */
 @Tag("long")
 class HeaderCompressionTest {
@@ -36,6 +36,7 @@ class HeaderCompressionTest {
           .withNetworkFaults()
           .withSettings(
               """
+              tidemark.data-connections = off
               akka.remote.artery.advanced {
                 # As in an application, instead of the test kit's 2 MiB.
                 maximum-frame-size = 1088 KiB

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -77,17 +78,18 @@ class CutOffLeader {
           int promised = ledger.size();
 
           cluster.isolate(old);
-          CompletionException failed =
-              assertThrows(CompletionException.class, () -> await(cutOff.write(5)));
+          CompletableFuture<Void> unacknowledged = cutOff.write(5);
+          awaitNewLeader();
+          await(majority.write(500));
 
+          CompletionException failed =
+              assertThrows(CompletionException.class, () -> await(unacknowledged));
           ProducerException failure = assertInstanceOf(ProducerException.class, failed.getCause());
           assertTrue(
               Set.of(ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NOT_ENOUGH_REPLICAS)
                   .contains(failure.error()),
               failure::getMessage);
-          assertEquals(promised, ledger.size());
-          awaitNewLeader();
-          await(majority.write(500));
+          assertEquals(promised + 500, ledger.size());
         });
   }
 

@@ -54,7 +54,7 @@ public final class ForkedJava {
 
   /**
    * Like {@link #production}, with test classes and test kits. It uses the archive only if another
-   * test has made it, because making it takes longer than a single multi-JVM test saves.
+   * test has made it, because making it takes longer than a single test saves.
    */
   public static List<String> tests() throws IOException, InterruptedException {
     if (!isCurrent()) {

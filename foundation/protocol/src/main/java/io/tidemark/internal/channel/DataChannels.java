@@ -11,6 +11,7 @@ import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
 import akka.pattern.Patterns;
 import com.typesafe.config.Config;
+import io.tidemark.internal.channel.artery.ArteryBlackholes;
 import io.tidemark.internal.channel.handshake.ConnectionTarget;
 import io.tidemark.internal.channel.handshake.PortKind;
 import io.tidemark.internal.channel.socket.ActorRefTable;
@@ -22,6 +23,8 @@ import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.text.EscapingLogger;
@@ -49,8 +52,9 @@ import scala.concurrent.ExecutionContextExecutor;
  * <p>A request is addressed to a node, which finds the replica by the request's partition. Each
  * node that runs a broker listens on a data port, and other nodes connect when they have a request
  * for it. Without a connection, messages fall back to Artery (see {@link NodeRoute}). They always
- * use Artery if {@code tidemark.data-connections} is off, if Artery does not run over TCP, or if
- * Artery's {@code test-mode} is on, because injected network faults must affect every message.
+ * use Artery if {@code tidemark.data-connections} is off, or if Artery does not run over TCP. In
+ * Artery's test mode, the connections drop the messages that a test has blocked ({@link
+ * ArteryBlackholes}).
  *
  * <p>Invariant: a peer cannot use a connection to reach arbitrary actors. A request is delivered
  * only to a replica, and only if its reply goes back to that peer. A reply is delivered only to an
@@ -83,6 +87,9 @@ public final class DataChannels implements Extension {
   /** The extension that opens the data connections, or null if they are disabled. */
   private final @Nullable ConnectionsExtension connections;
 
+  /** The links that a test has blocked, or null outside Artery's test mode. */
+  private final @Nullable ArteryBlackholes blackholes;
+
   private final Map<Address, NodeConnection> openConnections = new ConcurrentHashMap<>();
 
   /**
@@ -102,6 +109,7 @@ public final class DataChannels implements Extension {
       new ReplyFilter(Duration.ofMillis(FetchRequest.PARKED_WAIT_MS).plusMinutes(1));
 
   private volatile Consumer<Ask> localReplicas = request -> {};
+  private volatile boolean hasReceivedRecords;
   private int port;
 
   /** Returns the actor system's instance of this extension, which the first call creates. */
@@ -123,6 +131,7 @@ public final class DataChannels implements Extension {
             MemoryBudgetExtension.of(system).open(MemoryCategory.TAIL_CACHE, "spare frames"));
     this.connections =
         selfAddress.hasGlobalScope() && isEnabled(config) ? ConnectionsExtension.get(system) : null;
+    this.blackholes = connections == null ? null : ArteryBlackholes.of(system);
     this.maxFrameBytes = ArterySettings.acceptedFrameBytes(config);
     if (connections != null) {
       recentRequesters.expirePeriodically(connections.dataLoop());
@@ -140,10 +149,8 @@ public final class DataChannels implements Extension {
 
   /** Returns whether data connections are configured, and Artery's settings permit them. */
   static boolean isEnabled(Config config) {
-    String artery = "akka.remote.artery.";
     return readEnabledSetting(config)
-        && config.getString(artery + "transport").endsWith("tcp")
-        && !config.getBoolean(artery + "advanced.test-mode");
+        && config.getString("akka.remote.artery.transport").endsWith("tcp");
   }
 
   private static boolean readEnabledSetting(Config config) {
@@ -216,6 +223,15 @@ public final class DataChannels implements Extension {
   /** Returns whether a data connection to the node is open, whichever side has opened it. */
   public boolean isConnectedTo(Address node) {
     return openConnections.containsKey(node);
+  }
+
+  /**
+   * Returns whether produced or fetched records have ever arrived over a data connection. Tests
+   * check this, because the fallback to Artery would otherwise hide that the connections are
+   * unused.
+   */
+  public boolean hasReceivedRecords() {
+    return hasReceivedRecords;
   }
 
   private Address parseAddress(String address) {
@@ -340,6 +356,8 @@ public final class DataChannels implements Extension {
     NodeConnection toPeer =
         new NodeConnection(
             connection,
+            peer,
+            blackholes,
             ActorSystemIdentity.get(system),
             refs,
             maxFrameBytes,
@@ -373,6 +391,7 @@ public final class DataChannels implements Extension {
   private void deliverRequest(Address peer, Ask request) {
     // Otherwise a peer could make a replica send its reply to any actor of this node.
     if (request.replyTo().path().address().equals(peer)) {
+      noteRecords(request);
       localReplicas.accept(request);
     }
   }
@@ -383,7 +402,23 @@ public final class DataChannels implements Extension {
    */
   private void deliverReply(Address peer, ActorRef<Object> recipient, Data reply) {
     if (recentRequesters.contains(recipient, peer) || parkedFollowers.contains(recipient, peer)) {
+      noteRecords(reply);
       recipient.tell(reply);
     }
+  }
+
+  private void noteRecords(Data message) {
+    if (!hasReceivedRecords && containsRecords(message)) {
+      hasReceivedRecords = true;
+    }
+  }
+
+  private static boolean containsRecords(Data message) {
+    if (message instanceof Ask ask) {
+      return ask.request() instanceof ProduceRequest produce && produce.batches().hasRemaining();
+    }
+    return message instanceof ReplicaMessage.Reply reply
+        && reply.response() instanceof FetchResponse fetched
+        && fetched.records().hasRemaining();
   }
 }

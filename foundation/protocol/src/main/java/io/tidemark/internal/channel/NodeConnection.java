@@ -1,6 +1,8 @@
 package io.tidemark.internal.channel;
 
+import akka.actor.Address;
 import akka.actor.typed.ActorRef;
+import io.tidemark.internal.channel.artery.ArteryBlackholes;
 import io.tidemark.internal.channel.socket.ActorRefTable;
 import io.tidemark.internal.channel.socket.FrameFormat;
 import io.tidemark.internal.channel.socket.FramedConnection;
@@ -24,6 +26,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class NodeConnection implements FramedConnection.Handler {
   private final FramedConnection connection;
+  private final Address peer;
+  private final @Nullable ArteryBlackholes blackholes;
   private final IdentityCheck identity;
   private final ActorRefTable refs;
   private final int maxFrameBytes;
@@ -33,16 +37,21 @@ final class NodeConnection implements FramedConnection.Handler {
   /**
    * Creates the handler for a connection whose handshake has succeeded.
    *
+   * @param blackholes the links that a test has blocked, or null outside Artery's test mode
    * @param replyHandler receives each reply together with the actor to which it is addressed
    */
   NodeConnection(
       FramedConnection connection,
+      Address peer,
+      @Nullable ArteryBlackholes blackholes,
       IdentityCheck identity,
       ActorRefTable refs,
       int maxFrameBytes,
       Consumer<Ask> requestHandler,
       BiConsumer<ActorRef<Object>, Data> replyHandler) {
     this.connection = connection;
+    this.peer = peer;
+    this.blackholes = blackholes;
     this.identity = identity;
     this.refs = refs;
     this.maxFrameBytes = maxFrameBytes;
@@ -64,6 +73,9 @@ final class NodeConnection implements FramedConnection.Handler {
    * @param recipient the recipient of a reply, or null for a request
    */
   boolean send(@Nullable ActorRef<?> recipient, Data message) {
+    if (blackholes != null && blackholes.dropsMessagesTo(peer)) {
+      return true;
+    }
     FrameFormat.Frame frame;
     try {
       frame =
@@ -92,8 +104,14 @@ final class NodeConnection implements FramedConnection.Handler {
   @Override
   public void handleFrame(byte kind, ByteBuffer body) {
     if (kind == FrameFormat.REF) {
+      // A blackhole must not drop this frame, because the peer announces each actor ref only once.
       refs.handleAnnouncement(body);
-    } else if (DataMessageCodec.isRequest(kind)) {
+      return;
+    }
+    if (blackholes != null && blackholes.dropsMessagesFrom(peer)) {
+      return;
+    }
+    if (DataMessageCodec.isRequest(kind)) {
       requestHandler.accept((Ask) DataMessageCodec.read(kind, body, refs));
     } else {
       replyHandler.accept(refs.get(body), DataMessageCodec.read(kind, body, refs));

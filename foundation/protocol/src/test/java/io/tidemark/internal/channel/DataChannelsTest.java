@@ -332,18 +332,13 @@ class DataChannelsTest {
   }
 
   @Test
-  void channels_are_not_used_when_disabled_or_with_a_test_transport() {
-    for (String setting :
-        new String[] {
-          "tidemark.data-connections = off", "akka.remote.artery.advanced.test-mode = on"
-        }) {
-      ActorTestKit node = start(setting + "\n" + REMOTE.formatted(0));
-      try {
-        DataChannels.get(node.system()).listen(echo(node));
-        assertEquals(0, DataChannels.get(node.system()).port(), setting);
-      } finally {
-        node.shutdownTestKit();
-      }
+  void channels_are_not_used_when_disabled() {
+    ActorTestKit node = start("tidemark.data-connections = off\n" + REMOTE.formatted(0));
+    try {
+      DataChannels.get(node.system()).listen(echo(node));
+      assertEquals(0, DataChannels.get(node.system()).port());
+    } finally {
+      node.shutdownTestKit();
     }
     Config encrypted =
         ConfigFactory.parseString("akka.remote.artery.transport = tls-tcp")

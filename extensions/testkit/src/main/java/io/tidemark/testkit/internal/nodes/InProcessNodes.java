@@ -240,23 +240,15 @@ public final class InProcessNodes {
   }
 
   /**
-   * Rejects settings that override the test mode. Otherwise a node could ignore network faults, or
-   * run without data connections, and the test would pass without checking what it is meant to.
+   * Rejects settings that disable the test mode. Otherwise a node would ignore network faults, and
+   * the test would pass without checking what it is meant to.
    */
   private void checkTestMode(int id, Config config) {
-    boolean testMode = config.getBoolean(ArteryNetworkPartitions.TEST_MODE);
-    if (networkFaults && !testMode) {
+    if (networkFaults && !config.getBoolean(ArteryNetworkPartitions.TEST_MODE)) {
       throw new IllegalArgumentException(
           ("Cannot start node %s, because withSettings sets %s = off, but withNetworkFaults() needs"
                   + " that mode to drop messages. Remove the setting, or remove"
                   + " withNetworkFaults() if the test does not call disconnect or isolate.")
-              .formatted(id, ArteryNetworkPartitions.TEST_MODE));
-    }
-    if (!networkFaults && testMode) {
-      throw new IllegalArgumentException(
-          ("Cannot start node %s, because withSettings sets %s = on, which disables the data"
-                  + " connections that nodes use in production. Remove the setting. If the test"
-                  + " needs Artery's test mode, call withNetworkFaults() on the test kit instead.")
               .formatted(id, ArteryNetworkPartitions.TEST_MODE));
     }
   }

@@ -43,27 +43,17 @@ class InProcessNodesTest {
   }
 
   @Test
-  void settings_cannot_enable_the_test_mode_without_network_faults() {
-    assertStartIsRejected(
-        TidemarkTestKit.singleNode().withSettings(ArteryNetworkPartitions.TEST_MODE + " = on"),
-        "call withNetworkFaults() on the test kit instead");
-  }
-
-  @Test
   void settings_cannot_disable_the_test_mode_that_network_faults_need() {
-    assertStartIsRejected(
+    try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode()
             .withNetworkFaults()
             .withSettings(id -> ArteryNetworkPartitions.TEST_MODE + " = off")
-            .onStart((id, system) -> {}),
-        "withNetworkFaults() needs that mode");
-  }
-
-  private static void assertStartIsRejected(TidemarkTestKit kit, String advice) {
-    try (kit) {
+            .onStart((id, system) -> {})) {
       String message = assertThrows(IllegalArgumentException.class, kit::start).getMessage();
       assertTrue(
-          message.contains(ArteryNetworkPartitions.TEST_MODE) && message.contains(advice), message);
+          message.contains(ArteryNetworkPartitions.TEST_MODE)
+              && message.contains("withNetworkFaults() needs that mode"),
+          message);
     }
   }
 }

@@ -3,6 +3,7 @@
  * whose host has vanished can be replaced within seconds.
  *
  * <p>{@code StaleConnectionDetector} decides which connections are stale, and {@link
- * ArteryConnectionMonitor} feeds it and closes them.
+ * ArteryConnectionMonitor} feeds it and closes them. {@link ArteryBlackholes} is unrelated to those
+ * two, and reads the network faults that tests inject into Artery.
  */
 package io.tidemark.internal.channel.artery;
