@@ -74,6 +74,7 @@ class HostChangesTest {
       remote.RemoteTransport
       remote.artery.ArteryTransport
       remote.artery.AssociationState
+      remote.artery.SharedTestState
       """;
 
   @ParameterizedTest
