@@ -41,7 +41,7 @@ public final class FaultScheduler {
   private final Simulation.FaultFilter filter;
   private final VoterFaultInjector voters;
   public final NodeLifecycleFaults operations;
-  final LostWritesFault lostWrites;
+  public final LostWritesFault lostWrites;
   private int next;
   private final PartitionFaults partitions;
   private boolean healed;

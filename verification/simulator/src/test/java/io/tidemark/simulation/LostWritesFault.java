@@ -24,7 +24,7 @@ import java.util.Map;
  * reaches a controller. A run in which such an election loses records ends with {@link
  * BeyondGuarantee}, and any other loss is a violation.
  */
-final class LostWritesFault {
+public final class LostWritesFault {
   /** Ends a run whose faults have exceeded what Tidemark promises to survive. */
   static final class BeyondGuarantee extends RuntimeException {}
 
@@ -54,7 +54,7 @@ final class LostWritesFault {
    * Returns false and does nothing if the node is not registered, or if the metadata still relies
    * on a log that an earlier fault has shortened.
    */
-  boolean inject(SimulatedNode node, SeededRandom salt) {
+  public boolean inject(SimulatedNode node, SeededRandom salt) {
     MetadataImage image = sim.invariants.image();
     RegisteredBroker broker = image.brokers().get(node.id);
     boolean isRegistered = broker != null && broker.epoch() == node.broker().core().brokerEpoch();

@@ -117,10 +117,6 @@ final class QuorumChecker {
     } else if (effect instanceof QuorumEffect.HighWatermarkMoved moved) {
       checkHighWatermark(member, moved.highWatermark());
     } else if (effect instanceof QuorumEffect.BecameLeader led) {
-      if (isReplaced) {
-        throw new InvariantViolation(
-            NO_SECOND_QUORUM, member.node + " leads a second quorum after a forced recovery");
-      }
       SimulatedLog log = member.node.metadata();
       long before = oracle.endBefore(led.epoch());
       if (log.state().endOffset() < before) {
@@ -201,6 +197,11 @@ final class QuorumChecker {
     member.seenHighWatermark = highWatermark;
     int known = oracle.committed().size();
     if (highWatermark > oracle.end()) {
+      // A new leader commits a record of its epoch before it announces its leadership.
+      if (isReplaced) {
+        throw new InvariantViolation(
+            NO_SECOND_QUORUM, member.node + " leads a second quorum after a forced recovery");
+      }
       oracle.commit(member.node.metadata(), highWatermark);
     }
     for (int i = known; i < oracle.committed().size(); i++) {

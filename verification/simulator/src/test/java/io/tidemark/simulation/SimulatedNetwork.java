@@ -56,7 +56,8 @@ public final class SimulatedNetwork {
     this.late = sim.mix.rates().late();
   }
 
-  void disconnect(int from, int to, long nanos) {
+  /** Drops the messages in one direction of a link for this long. */
+  public void disconnect(int from, int to, long nanos) {
     disconnectedUntil[from][to] = sim.now + nanos;
   }
 

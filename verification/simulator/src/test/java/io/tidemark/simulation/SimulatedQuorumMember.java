@@ -110,7 +110,7 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
     return image;
   }
 
-  boolean isActive() {
+  public boolean isActive() {
     return replica.isActive();
   }
 

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidemark.jvm.ProjectTree;
 import io.tidemark.simulation.mutant.ReflectiveRunner.SimulatorOutput;
 import io.tidemark.simulation.mutant.SourceMutant.Detector;
 import io.tidemark.simulation.mutant.SourceMutant.NamedTest;
@@ -28,6 +29,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.TestInstance.Lifecycle;
 import org.junit.jupiter.api.function.Executable;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -35,41 +38,76 @@ import org.junit.jupiter.api.io.TempDir;
  * Requires each deliberate bug in {@code protocol-bugs.txt} to be detected: the test or simulation
  * that its entry names must fail with the bug, and pass without it.
  *
- * <p>{@code -Dprotocol-bugs.only=REGEX} runs only the entries whose description contains a match,
- * and {@code -Dprotocol-bugs.seeds=N} changes how many seeds are tried for an entry.
+ * <p>{@code -Dtidemark.bugs.in=FOLDER[,FOLDER...]} runs only the bugs in files below these folders,
+ * which are relative to the project's root, and passes if there are none. {@code
+ * -Dprotocol-bugs.only=REGEX} runs only the entries whose description contains a match, and {@code
+ * -Dprotocol-bugs.seeds=N} changes how many seeds are tried for an entry.
  */
+@TestInstance(Lifecycle.PER_CLASS)
 class ProtocolBugsTest {
+  private static final String FOLDERS = System.getProperty("tidemark.bugs.in", "");
   private static final Pattern ONLY = Pattern.compile(System.getProperty("protocol-bugs.only", ""));
   private static final int MAX_SEEDS = Integer.getInteger("protocol-bugs.seeds", 500);
 
+  @TempDir private static Path directory;
+
+  private final JavaSources sources = new JavaSources();
+  private final List<SourceMutant> all = SourceMutant.readAll();
   private final List<SourceMutant> mutants;
-  private final JavaSources sources;
   private final Set<Method> passedWithoutMutant = new HashSet<>();
 
+  /** All tests share these classes, because loading and warming up a copy takes many seconds. */
+  private MutatedClasses compiled;
+
   ProtocolBugsTest() throws IOException {
-    mutants =
-        SourceMutant.readAll().stream()
-            .filter(it -> ONLY.matcher(it.description()).find())
-            .toList();
-    assertThat(mutants).as("the entries whose description matches '%s'", ONLY).isNotEmpty();
-    sources = new JavaSources();
+    List<SourceMutant> described =
+        all.stream().filter(it -> ONLY.matcher(it.description()).find()).toList();
+    assertThat(described).as("the entries whose description matches '%s'", ONLY).isNotEmpty();
+    mutants = plantedIn(FOLDERS, described);
+  }
+
+  /** Returns the bugs below the comma-separated folders, or all bugs if no folder is given. */
+  private List<SourceMutant> plantedIn(String folders, List<SourceMutant> bugs) {
+    List<Path> paths =
+        Stream.of(folders.split(",")).map(it -> ProjectTree.path(it.strip()).normalize()).toList();
+    return bugs.stream().filter(it -> paths.stream().anyMatch(fileOf(it)::startsWith)).toList();
+  }
+
+  private Path fileOf(SourceMutant mutant) {
+    return sources.find(mutant.mutatedClass()).file();
+  }
+
+  private MutatedClasses classes() throws IOException {
+    if (compiled == null) {
+      compiled = new MutatedClasses(mutants, sources, directory);
+    }
+    return compiled;
+  }
+
+  @Test
+  void a_list_of_folders_selects_the_bugs_that_are_planted_below_them() {
+    assertThat(plantedIn("", all)).isEqualTo(all);
+    assertThat(plantedIn("docs", all)).isEmpty();
+    assertThat(plantedIn("persistence,extensions/entities/", all))
+        .extracting(SourceMutant::mutatedClass)
+        .contains("LogState", "SessionLease")
+        .doesNotContain("LeaderCore", "JournalState");
   }
 
   @Test
   void each_bug_still_matches_the_source_code() {
-    assertAll(mutants.stream().map(this::matchesSource));
+    assertAll(all.stream().map(this::matchesSource));
   }
 
   private Executable matchesSource(SourceMutant mutant) {
-    return () -> mutant.locateIn(Files.readString(sources.find(mutant.mutatedClass()).file()));
+    return () -> mutant.locateIn(Files.readString(fileOf(mutant)));
   }
 
   @TestFactory
   @Tag("long")
-  Stream<DynamicTest> each_bug_that_names_a_test_makes_that_test_fail(@TempDir Path directory)
-      throws IOException {
+  Stream<DynamicTest> each_bug_that_names_a_test_makes_that_test_fail() throws IOException {
     List<SourceMutant> chosen = detectedBy(NamedTest.class);
-    var classes = new MutatedClasses(chosen, sources, directory);
+    MutatedClasses classes = classes();
     return DynamicTest.stream(
         chosen.stream(), SourceMutant::description, mutant -> assertTestFails(mutant, classes));
   }
@@ -77,21 +115,20 @@ class ProtocolBugsTest {
   @TestFactory
   @Tag("long")
   @Tag("share-planted-bugs")
-  Stream<DynamicTest> each_bug_that_names_a_profile_violates_its_invariant_in_a_random_run(
-      @TempDir Path directory) throws IOException {
+  Stream<DynamicTest> each_bug_that_names_a_profile_violates_its_invariant_in_a_random_run()
+      throws IOException {
     List<SourceMutant> chosen = detectedBy(RandomRuns.class);
-    var classes = new MutatedClasses(chosen, sources, directory);
+    MutatedClasses classes = classes();
     return DynamicTest.stream(
         chosen.stream(), SourceMutant::description, mutant -> findViolation(mutant, classes));
   }
 
   @Test
   @Tag("long")
-  void a_failed_run_exits_with_1_and_prints_commands_that_replay_and_shrink_it(
-      @TempDir Path directory) throws Exception {
-    assumeTrue(ONLY.pattern().isEmpty(), "only some entries were selected");
-    SourceMutant mutant = detectedBy(RandomRuns.class).get(0);
-    var classes = new MutatedClasses(List.of(mutant), sources, directory);
+  void a_failed_run_exits_with_1_and_prints_commands_that_replay_and_shrink_it() throws Exception {
+    SourceMutant mutant = all.get(0);
+    assumeTrue(mutants.contains(mutant), "the first entry, which this test needs, is not selected");
+    MutatedClasses classes = classes();
 
     SimulatorOutput found = findViolation(mutant, classes);
     SimulatorOutput replayed = runPrintedCommand("replay", found, mutant, classes);

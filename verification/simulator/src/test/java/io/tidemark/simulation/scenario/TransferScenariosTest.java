@@ -11,6 +11,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.CompactRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
@@ -203,6 +204,19 @@ class TransferScenariosTest {
       continueFromBackup();
       sim.transfers.probe();
     }
+  }
+
+  /** The leaders resume by themselves when the request to resume is late. */
+  @Test
+  void a_backup_is_taken_again_if_a_partition_commits_records_during_the_pause() {
+    start(/* seed= */ 1, SimulationProfile.SCRIPTED_TRANSFER_BACKUPS);
+    sim.network.hold(BackupRequest.ResumeCommits.class::isInstance);
+    runUntil(() -> !sim.network.held.isEmpty());
+    sim.transfers.await(client.post(Verb.GIVE, FROM, TO));
+
+    sim.network.release();
+
+    assertThat(nextBackup().manifest().partitions()).isNotEmpty();
   }
 
   private void continueFromBackup() {
