@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker;
 
-
 import io.tidemark.internal.broker.BrokerEffect.Report;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;

@@ -9,7 +9,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.fail;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.tidemark.jvm.ProjectTree;
 import io.tidemark.simulation.mutant.ReflectiveRunner.SimulatorOutput;
 import io.tidemark.simulation.mutant.SourceMutant.Detector;
 import io.tidemark.simulation.mutant.SourceMutant.NamedTest;
@@ -38,14 +37,11 @@ import org.junit.jupiter.api.io.TempDir;
  * Requires each deliberate bug in {@code protocol-bugs.txt} to be detected: the test or simulation
  * that its entry names must fail with the bug, and pass without it.
  *
- * <p>{@code -Dtidemark.bugs.in=FOLDER[,FOLDER...]} runs only the bugs in files below these folders,
- * which are relative to the project's root, and passes if there are none. {@code
- * -Dprotocol-bugs.only=REGEX} runs only the entries whose description contains a match, and {@code
- * -Dprotocol-bugs.seeds=N} changes how many seeds are tried for an entry.
+ * <p>{@code -Dprotocol-bugs.only=REGEX} runs only the entries whose description contains a match,
+ * and {@code -Dprotocol-bugs.seeds=N} changes how many seeds are tried for an entry.
  */
 @TestInstance(Lifecycle.PER_CLASS)
 class ProtocolBugsTest {
-  private static final String FOLDERS = System.getProperty("tidemark.bugs.in", "");
   private static final Pattern ONLY = Pattern.compile(System.getProperty("protocol-bugs.only", ""));
   private static final int MAX_SEEDS = Integer.getInteger("protocol-bugs.seeds", 500);
 
@@ -60,17 +56,8 @@ class ProtocolBugsTest {
   private MutatedClasses compiled;
 
   ProtocolBugsTest() throws IOException {
-    List<SourceMutant> described =
-        all.stream().filter(it -> ONLY.matcher(it.description()).find()).toList();
-    assertThat(described).as("the entries whose description matches '%s'", ONLY).isNotEmpty();
-    mutants = plantedIn(FOLDERS, described);
-  }
-
-  /** Returns the bugs below the comma-separated folders, or all bugs if no folder is given. */
-  private List<SourceMutant> plantedIn(String folders, List<SourceMutant> bugs) {
-    List<Path> paths =
-        Stream.of(folders.split(",")).map(it -> ProjectTree.path(it.strip()).normalize()).toList();
-    return bugs.stream().filter(it -> paths.stream().anyMatch(fileOf(it)::startsWith)).toList();
+    mutants = all.stream().filter(it -> ONLY.matcher(it.description()).find()).toList();
+    assertThat(mutants).as("the entries whose description matches '%s'", ONLY).isNotEmpty();
   }
 
   private Path fileOf(SourceMutant mutant) {
@@ -85,16 +72,6 @@ class ProtocolBugsTest {
   }
 
   @Test
-  void a_list_of_folders_selects_the_bugs_that_are_planted_below_them() {
-    assertThat(plantedIn("", all)).isEqualTo(all);
-    assertThat(plantedIn("docs", all)).isEmpty();
-    assertThat(plantedIn("persistence,extensions/entities/", all))
-        .extracting(SourceMutant::mutatedClass)
-        .contains("LogState", "SessionLease")
-        .doesNotContain("LeaderCore", "JournalState");
-  }
-
-  @Test
   void each_bug_still_matches_the_source_code() {
     assertAll(all.stream().map(this::matchesSource));
   }
@@ -105,6 +82,7 @@ class ProtocolBugsTest {
 
   @TestFactory
   @Tag("long")
+  @Tag("share-planted-bugs")
   Stream<DynamicTest> each_bug_that_names_a_test_makes_that_test_fail() throws IOException {
     List<SourceMutant> chosen = detectedBy(NamedTest.class);
     MutatedClasses classes = classes();
@@ -125,6 +103,7 @@ class ProtocolBugsTest {
 
   @Test
   @Tag("long")
+  @Tag("share-planted-bugs")
   void a_failed_run_exits_with_1_and_prints_commands_that_replay_and_shrink_it() throws Exception {
     SourceMutant mutant = all.get(0);
     assumeTrue(mutants.contains(mutant), "the first entry, which this test needs, is not selected");
