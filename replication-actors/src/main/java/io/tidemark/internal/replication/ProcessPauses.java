@@ -2,6 +2,9 @@ package io.tidemark.internal.replication;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
+
 /**
  * Corrects the times of a peer's messages for pauses of this process, such as garbage collections.
  *
@@ -13,19 +16,22 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
  * neither, and both kinds of decision wait.
  */
 public final class ProcessPauses {
-  /** How long the process may need after a pause to read the messages that have queued up. */
+  /** How long the process may have to run after a pause to read the messages that have queued. */
   private static final long BACKLOG_NANOS = MILLISECONDS.toNanos(250);
 
+  /** The messages that have queued since a pause began, and the running time when all are read. */
+  private record Backlog(long sinceNanos, long readByRunningNanos) {}
+
+  /** The backlogs that may not have been read yet, oldest first. */
+  private final Deque<Backlog> backlogs = new ArrayDeque<>();
+
   private long pausedNanos;
-  private long backlogSinceNanos;
-  private long backlogUntilNanos = Long.MIN_VALUE;
 
   /** Records a pause that has just ended. Call this before handling the first input after it. */
   public void recordPause(long pauseNanos, long nowNanos) {
     pausedNanos += pauseNanos;
-    // The backlog of the previous pause may not have been read yet when this pause began.
-    backlogSinceNanos = earliestArrivalNanos(nowNanos - pauseNanos);
-    backlogUntilNanos = nowNanos + BACKLOG_NANOS;
+    dropReadBacklogs(nowNanos);
+    backlogs.add(new Backlog(nowNanos - pauseNanos, runningNanos(nowNanos) + BACKLOG_NANOS));
   }
 
   /** Returns the total duration of all pauses so far. */
@@ -40,6 +46,14 @@ public final class ProcessPauses {
 
   /** Returns the earliest time at which a message that is being read now may have arrived. */
   public long earliestArrivalNanos(long nowNanos) {
-    return nowNanos < backlogUntilNanos ? backlogSinceNanos : nowNanos;
+    dropReadBacklogs(nowNanos);
+    return backlogs.isEmpty() ? nowNanos : backlogs.getFirst().sinceNanos();
+  }
+
+  private void dropReadBacklogs(long nowNanos) {
+    while (!backlogs.isEmpty()
+        && backlogs.getFirst().readByRunningNanos() <= runningNanos(nowNanos)) {
+      backlogs.removeFirst();
+    }
   }
 }

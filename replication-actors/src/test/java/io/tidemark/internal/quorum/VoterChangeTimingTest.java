@@ -91,6 +91,17 @@ class VoterChangeTimingTest {
   }
 
   @Test
+  void frequent_short_pauses_of_the_leader_do_not_prevent_a_change_of_the_voters() {
+    LoneMember leader = activeLeader();
+    for (int pause = 0; pause < 10; pause++) {
+      leader.pauseMs(110).advanceMs(200);
+      leader.handle(acknowledgedBy(2, /* offset= */ 1)).handle(acknowledgedBy(3, /* offset= */ 1));
+    }
+
+    assertThat(leader.handle(REMOVE_VOTER_3).core.voters()).hasSize(2);
+  }
+
+  @Test
   void an_observer_does_not_become_a_voter_because_of_a_fetch_that_was_queued_during_a_pause() {
     Voter observer = new Voter(4, directory(4), "host4:1");
     QuorumInput addObserver =

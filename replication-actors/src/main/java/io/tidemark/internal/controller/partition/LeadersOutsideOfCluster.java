@@ -20,30 +20,49 @@ import java.util.TreeSet;
  * unavailable for as long as the broker stays outside.
  */
 public final class LeadersOutsideOfCluster {
-  /** How long a broker may take to join. A healthy start needs a few rounds of gossip. */
+  /**
+   * How long a broker may take to join an existing cluster. A healthy start needs a few rounds of
+   * gossip.
+   */
   private static final long JOIN_TIME_NANOS = SECONDS.toNanos(5);
 
   /** When this controller first saw each unfenced broker outside the cluster, by broker ID. */
   private final Map<Integer, Long> outsideSinceNanos = new HashMap<>();
 
-  /** Replaces each overdue leader, if one of the partition's in-sync replicas is a member. */
-  public void replaceOverdue(MetadataBatchBuilder changes, long nowNanos) {
+  /**
+   * Replaces each overdue leader, if the partition has enough in-sync replicas on members to accept
+   * writes. Otherwise it has to wait for a join anyway.
+   *
+   * @param runningNanos the time without the controller's pauses, in which it could admit no member
+   */
+  public void replaceOverdue(MetadataBatchBuilder changes, long runningNanos) {
     MetadataImage image = changes.image();
     Set<Integer> outsiders = new TreeSet<>();
+    boolean isClusterRunning = false;
     for (RegisteredBroker broker : image.brokers().values()) {
-      if (!broker.fenced() && !image.nodes().recognizedCluster().hasMember(broker.uid())) {
+      if (broker.fenced()) {
+        continue;
+      }
+      if (image.nodes().recognizedCluster().hasMember(broker.uid())) {
+        isClusterRunning = true;
+      } else {
         outsiders.add(broker.id());
       }
     }
+    if (!isClusterRunning) {
+      outsiders.clear();
+    }
     outsideSinceNanos.keySet().retainAll(outsiders);
     for (int outsider : outsiders) {
-      if (nowNanos - outsideSinceNanos.computeIfAbsent(outsider, id -> nowNanos)
+      if (runningNanos - outsideSinceNanos.computeIfAbsent(outsider, id -> runningNanos)
           < JOIN_TIME_NANOS) {
         continue;
       }
       for (PartitionId partition : image.partitionsOn(outsider)) {
         PartitionState state = image.requirePartition(partition);
-        if (state.leader() == outsider && !outsiders.containsAll(state.isr())) {
+        if (state.leader() == outsider
+            && state.isr().stream().filter(it -> !outsiders.contains(it)).count()
+                >= OfflineReplicas.minIsr(image, partition)) {
           changes.reelect(
               partition,
               (election, current) ->

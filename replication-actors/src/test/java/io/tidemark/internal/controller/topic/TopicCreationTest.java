@@ -100,6 +100,39 @@ class TopicCreationTest {
     assertEquals(List.of(1, 2), leadersOfOrders(cluster));
   }
 
+  @Test
+  void the_first_leaders_stay_spread_if_the_akka_cluster_forms_late() {
+    ControllerFixture cluster = withDistinctProcesses(1, 2, 3);
+    cluster.request(new CreateTopic(cluster.newTopicId(), "orders", 3, 3, Map.of()));
+    cluster.run(10 * ControllerFixture.SECOND, 1, 2, 3);
+
+    cluster.withAkkaClusterOf(1, 2).run(ControllerFixture.SECOND, 1, 2, 3);
+
+    assertEquals(List.of(1, 2, 3), leadersOfOrders(cluster));
+  }
+
+  @Test
+  void a_leader_outside_the_akka_cluster_stays_while_too_few_members_could_accept_writes() {
+    ControllerFixture cluster = withDistinctProcesses(1, 2, 3).withAkkaClusterOf(1);
+    cluster.request(new CreateTopic(cluster.newTopicId(), "orders", 3, 3, Map.of()));
+
+    cluster.run(10 * ControllerFixture.SECOND, 1, 2, 3);
+
+    assertEquals(List.of(1, 2, 3), leadersOfOrders(cluster));
+  }
+
+  @Test
+  void a_pause_of_the_controller_does_not_count_towards_the_time_that_a_leader_has_to_join() {
+    ControllerFixture cluster = withDistinctProcesses(1, 2, 3).withAkkaClusterOf(1);
+    cluster.request(new CreateTopic(cluster.newTopicId(), "orders", 3, 3, Map.of()));
+    cluster.withAkkaClusterOf(1, 2).run(ControllerFixture.SECOND, 1, 2, 3);
+
+    cluster.pause(10 * ControllerFixture.SECOND);
+    cluster.tick();
+
+    assertEquals(List.of(1, 2, 3), leadersOfOrders(cluster));
+  }
+
   private static List<Integer> leadersOfOrders(ControllerFixture cluster) {
     return cluster.image.partitionsOf("orders").stream()
         .map(partition -> cluster.state(partition).leader())
