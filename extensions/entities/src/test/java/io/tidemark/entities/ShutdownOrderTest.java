@@ -406,6 +406,22 @@ class ShutdownOrderTest {
             lastWork.keySet().stream().filter(it -> it.startsWith(stopping + "/")).toList());
   }
 
+  @Test
+  void entities_get_their_stop_messages_while_their_coordinator_waits_for_a_removed_member() {
+    // It waits throughout Akka's removal margin, which equals stable-after.
+    start(TidemarkTestKit.threeNodes().withSettings(id -> DEAD_NODE_STAYS_A_MEMBER), 3);
+    int stopping = nodeOfSingleton();
+    Cluster cluster = Cluster.get(kit.node(stopping));
+    cluster.down(killPeerOf(stopping));
+    await().atMost(Duration.ofSeconds(60)).until(() -> cluster.state().members().size() == 2);
+
+    kit.stop(stopping);
+
+    assertThat(toldToStop)
+        .containsAll(
+            lastWork.keySet().stream().filter(it -> it.startsWith(stopping + "/entity")).toList());
+  }
+
   /** Kills another node, waits until this node has noticed, and returns the dead node's address. */
   private Address killPeerOf(int nodeId) {
     int peer = nodeId % 3 + 1;

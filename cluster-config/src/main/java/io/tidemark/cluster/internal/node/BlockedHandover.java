@@ -7,21 +7,24 @@ import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Sends the application's entities and singletons their stop messages when a dead member blocks
- * their handover. Akka sends these messages only as a part of the handover, which waits for every
- * member. The shutdown phases would time out, and the actors would be terminated without notice.
+ * Sends the application's entities and singletons their stop messages when their handover is
+ * blocked. Akka sends these messages only as a part of the handover, which waits for every member,
+ * and for a while even for a removed one. The shutdown phases would time out, and the actors would
+ * be terminated without notice.
  *
- * <p>Invariant: while all members respond, the handover is left to Akka. That matters because the
- * successor of a singleton that was not handed over waits for Akka's removal margin.
+ * <p>Invariant: while all members respond, the handover of singletons is left to Akka. That matters
+ * because the successor of a singleton that was not handed over waits for Akka's removal margin.
  *
  * @param isGraceful returns whether this node is still a healthy member of the Akka cluster
  */
 record BlockedHandover(ActorSystem<?> system, BooleanSupplier isGraceful) {
+  private static final String SHARDS_PHASE =
+      CoordinatedShutdown.PhaseClusterShardingShutdownRegion();
+  private static final String SINGLETONS_PHASE = CoordinatedShutdown.PhaseClusterExiting();
 
   /** Returns whether Akka would wait for one of these dead members, because it has not exited. */
   static boolean isCausedBy(List<Member> deadMembers) {
@@ -29,33 +32,47 @@ record BlockedHandover(ActorSystem<?> system, BooleanSupplier isGraceful) {
   }
 
   void addShutdownTasks() {
-    LocalEntities entities = new LocalEntities(system);
-    watchPhase(CoordinatedShutdown.PhaseClusterShardingShutdownRegion(), entities::stopShards);
-    watchPhase(CoordinatedShutdown.PhaseClusterExiting(), entities::stopSingletons);
+    addTask(SHARDS_PHASE, this::watchShards);
+    addTask(SINGLETONS_PHASE, this::watchSingletons);
+  }
+
+  /** Call this when the shard regions begin to shut down, which also starts their own timeout. */
+  void watchShards() {
+    stepInLater(SHARDS_PHASE, new LocalEntities(system)::stopShards);
+  }
+
+  private void watchSingletons() {
+    stepInLater(
+        SINGLETONS_PHASE, () -> runIfMemberIsDead(new LocalEntities(system)::stopSingletons));
+  }
+
+  private void addTask(String phase, Runnable watch) {
+    CoordinatedShutdown.get(system)
+        .addTask(
+            phase,
+            "tidemark-watch-handover",
+            () -> {
+              watch.run();
+              return CompletableFuture.completedFuture(Done.done());
+            });
   }
 
   /**
-   * Checks the members after a third of the phase. Until then, a dead member may still be removed,
+   * Steps in after a third of the phase's timeout. Until then, a dead member may still be removed,
    * which lets the handover proceed. Akka's own tasks keep the phase open while the actors stop.
    */
-  private void watchPhase(String phase, Runnable stopActors) {
-    CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
-    Executor delayed =
-        CompletableFuture.delayedExecutor(
-            shutdown.timeout(phase).toMillis() / 3, TimeUnit.MILLISECONDS, Runnable::run);
-    shutdown.addTask(
-        phase,
-        "tidemark-watch-handover",
-        () -> {
-          delayed.execute(() -> stopIfBlocked(stopActors));
-          return CompletableFuture.completedFuture(Done.done());
-        });
+  private void stepInLater(String phase, Runnable stopActors) {
+    long delayMillis = CoordinatedShutdown.get(system).timeout(phase).toMillis() / 3;
+    CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS, Runnable::run)
+        .execute(
+            () -> {
+              if (isGraceful.getAsBoolean()) {
+                stopActors.run();
+              }
+            });
   }
 
-  private void stopIfBlocked(Runnable stopActors) {
-    if (!isGraceful.getAsBoolean()) {
-      return;
-    }
+  private void runIfMemberIsDead(Runnable stopActors) {
     MemberLookup members = new MemberLookup(system);
     members
         .findSilent(members.others())

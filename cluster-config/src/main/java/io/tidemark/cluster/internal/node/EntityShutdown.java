@@ -71,6 +71,7 @@ final class EntityShutdown {
   private final Supplier<List<String>> voters;
   private final LocalEntities entities;
   private final MemberLookup members;
+  private final BlockedHandover blockedHandover;
   private final CompletableFuture<Done> entitiesStopped = new CompletableFuture<>();
   private final CompletableFuture<Done> exited = new CompletableFuture<>();
   private final CompletableFuture<Done> finished = new CompletableFuture<>();
@@ -92,6 +93,7 @@ final class EntityShutdown {
     this.voters = voters;
     this.entities = new LocalEntities(system);
     this.members = new MemberLookup(system);
+    this.blockedHandover = new BlockedHandover(system, this::isGraceful);
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
     shutdown.addTask(
         CoordinatedShutdown.PhaseBeforeServiceUnbind(),
@@ -111,7 +113,7 @@ final class EntityShutdown {
           exited.complete(Done.done());
           return exited;
         });
-    new BlockedHandover(system, this::isGraceful).addShutdownTasks();
+    blockedHandover.addShutdownTasks();
   }
 
   /**
@@ -217,6 +219,8 @@ final class EntityShutdown {
     CompletionStage<Done> regionsStopped = entities.stopRegions(hasSuccessor);
     if (isHandoverBlocked) {
       entities.stopShards();
+    } else {
+      blockedHandover.watchShards();
     }
     return regionsStopped
         // An entity that never stops must not keep the singletons from getting their stop messages.

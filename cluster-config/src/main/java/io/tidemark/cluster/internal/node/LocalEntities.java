@@ -33,10 +33,13 @@ import scala.jdk.javaapi.CollectionConverters;
  * <p>Akka stops them only after this node's replicas have stopped. If no other nodes remain to
  * serve the journal and the producers, their last writes would fail. {@link EntityShutdown} detects
  * that situation, and then uses this class to stop them first. So does {@link BlockedHandover} when
- * a dead member keeps Akka from stopping them at all.
+ * another member keeps Akka from stopping them at all.
  */
 record LocalEntities(ActorSystem<?> system) {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
+
+  /** The name of the child with which Akka's shard stops its entities. */
+  private static final String HAND_OFF_STOPPER = "HandOffStopper";
 
   /**
    * Stops all shard regions except that of Tidemark's replicas, and completes when their entities
@@ -60,11 +63,15 @@ record LocalEntities(ActorSystem<?> system) {
 
   /**
    * Stops the shards of the regions that are shutting down, without their coordinator. It would
-   * send the same messages, but only after the regions of all members have responded.
+   * send the same messages, but only after the regions of all members have responded. A shard that
+   * is already stopping its entities is left alone.
    */
   void stopShards() {
     for (ActorRef region : regions()) {
       for (ActorRef shard : childrenOf(region)) {
+        if (childrenOf(shard).stream().anyMatch(it -> it.path().name().equals(HAND_OFF_STOPPER))) {
+          continue;
+        }
         String shardId = URLDecoder.decode(shard.path().name(), StandardCharsets.UTF_8);
         region.tell(new ShardCoordinator$Internal$BeginHandOff(shardId), ActorRef.noSender());
         region.tell(new ShardCoordinator$Internal$HandOff(shardId), ActorRef.noSender());
