@@ -11,6 +11,12 @@ public final class JavaCommand {
   public static final String JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
 
+  /**
+   * A test's program may lack Tidemark's includes, and a busy host needs more than Akka's 5 s to
+   * load the logger's classes.
+   */
+  public static final String LOGGER_STARTUP_TIMEOUT = "-Dakka.logger-startup-timeout=60s";
+
   private JavaCommand() {}
 
   /**
@@ -39,6 +45,7 @@ public final class JavaCommand {
   /** A small JVM with this one's class path. Its errors are in its output. */
   public static ProcessBuilder of(List<String> options, Class<?> main, Object... arguments) {
     var java = new ProcessBuilder(JAVA, "-Xmx256m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1");
+    java.command().add(LOGGER_STARTUP_TIMEOUT);
     java.command().addAll(options);
     java.command().addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
     Stream.of(arguments).map(String::valueOf).forEach(java.command()::add);

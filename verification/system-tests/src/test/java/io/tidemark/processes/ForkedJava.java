@@ -65,8 +65,7 @@ public final class ForkedJava {
     } else {
       command = JavaCommand.likeThisJvm();
     }
-    // A test's application may lack the includes, and a busy host needs more than Akka's 5 s.
-    command.add(1, "-Dakka.logger-startup-timeout=60s");
+    command.add(1, JavaCommand.LOGGER_STARTUP_TIMEOUT);
     return command;
   }
 
