@@ -150,6 +150,10 @@ public record MetadataImage(
       draft.brokers =
           brokers.plus(
               r.brokerId(), requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asUnfenced());
+    } else if (record instanceof MetadataRecord.BrokerStarted r) {
+      draft.brokers =
+          brokers.plus(
+              r.brokerId(), requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asStarted());
     } else if (record instanceof MetadataRecord.LeaseRevoked r) {
       draft.brokers =
           brokers.plus(
@@ -443,7 +447,8 @@ public record MetadataImage(
         r.kafkaAddress(),
         r.clientPort(),
         r.revoked(),
-        /* expiredWhileFenced= */ false);
+        /* expiredWhileFenced= */ false,
+        /* started= */ false);
   }
 
   /**
@@ -467,7 +472,8 @@ public record MetadataImage(
         r.kafkaAddress(),
         r.clientPort(),
         /* revoked= */ false,
-        /* expiredWhileFenced= */ false);
+        /* expiredWhileFenced= */ false,
+        /* started= */ false);
   }
 
   private RegisteredBroker requireBrokerWithEpoch(int id, long epoch) {

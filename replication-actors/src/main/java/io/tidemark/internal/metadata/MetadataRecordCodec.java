@@ -43,6 +43,7 @@ public final class MetadataRecordCodec {
     @JsonSubTypes.Type(value = MetadataRecord.LeaderStarted.class, name = "leader-started"),
     @JsonSubTypes.Type(value = MetadataRecord.BrokerRegistered.class, name = "broker-registered"),
     @JsonSubTypes.Type(value = MetadataRecord.BrokerFenced.class, name = "broker-fenced"),
+    @JsonSubTypes.Type(value = MetadataRecord.BrokerStarted.class, name = "broker-started"),
     @JsonSubTypes.Type(value = MetadataRecord.LeaseRevoked.class, name = "lease-revoked"),
     @JsonSubTypes.Type(value = MetadataRecord.SessionExpired.class, name = "session-expired"),
     @JsonSubTypes.Type(value = MetadataRecord.BrokerUnfenced.class, name = "broker-unfenced"),

@@ -53,6 +53,9 @@ public final class MetadataSnapshotCodec {
               build.version(),
               build.minLevel(),
               build.maxLevel()));
+      if (broker.started()) {
+        records.add(new MetadataRecord.BrokerStarted(broker.id(), broker.epoch()));
+      }
       if (broker.expiredWhileFenced()) {
         records.add(new MetadataRecord.SessionExpired(broker.id(), broker.epoch()));
       }

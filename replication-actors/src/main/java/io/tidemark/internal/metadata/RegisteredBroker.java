@@ -30,6 +30,8 @@ import java.util.UUID;
  *     nodes may take them over. This registration never gets a lease again
  * @param expiredWhileFenced whether it is fenced on a report of its death, and its session has
  *     timed out since
+ * @param started whether it has reported, with a renewal of its lease, that it has finished
+ *     starting. Only nodes with fast failover report this
  */
 public record RegisteredBroker(
     int id,
@@ -47,7 +49,8 @@ public record RegisteredBroker(
     String kafkaAddress,
     int clientPort,
     boolean revoked,
-    boolean expiredWhileFenced) {
+    boolean expiredWhileFenced,
+    boolean started) {
 
   /**
    * Returns the host part of the broker's address, which also applies to its liveness and client
@@ -126,23 +129,28 @@ public record RegisteredBroker(
         sessionExpired,
         revoked,
         /* wasFenced= */ true,
-        /* hasExpiredWhileFenced= */ false);
+        /* hasExpiredWhileFenced= */ false,
+        started);
   }
 
   public RegisteredBroker asExpiredWhileFenced() {
-    return with(fenced, shuttingDown, expired, revoked, interrupted, true);
+    return with(fenced, shuttingDown, expired, revoked, interrupted, true, started);
   }
 
   RegisteredBroker asUnfenced() {
-    return with(false, shuttingDown, expired, revoked, interrupted, false);
+    return with(false, shuttingDown, expired, revoked, interrupted, false, started);
   }
 
   public RegisteredBroker withShuttingDown() {
-    return with(fenced, true, expired, revoked, interrupted, expiredWhileFenced);
+    return with(fenced, true, expired, revoked, interrupted, expiredWhileFenced, started);
   }
 
   public RegisteredBroker asRevoked() {
-    return with(fenced, shuttingDown, expired, true, interrupted, expiredWhileFenced);
+    return with(fenced, shuttingDown, expired, true, interrupted, expiredWhileFenced, started);
+  }
+
+  public RegisteredBroker asStarted() {
+    return with(fenced, shuttingDown, expired, revoked, interrupted, expiredWhileFenced, true);
   }
 
   private RegisteredBroker with(
@@ -151,7 +159,8 @@ public record RegisteredBroker(
       boolean hasExpired,
       boolean isRevoked,
       boolean wasFenced,
-      boolean hasExpiredWhileFenced) {
+      boolean hasExpiredWhileFenced,
+      boolean hasStarted) {
     return new RegisteredBroker(
         id,
         epoch,
@@ -168,6 +177,7 @@ public record RegisteredBroker(
         kafkaAddress,
         clientPort,
         isRevoked,
-        hasExpiredWhileFenced);
+        hasExpiredWhileFenced,
+        hasStarted);
   }
 }

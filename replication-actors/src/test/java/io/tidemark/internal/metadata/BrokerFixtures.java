@@ -62,7 +62,8 @@ public final class BrokerFixtures {
         /* kafkaAddress= */ "",
         /* clientPort= */ 0,
         /* revoked= */ false,
-        /* expiredWhileFenced= */ false);
+        /* expiredWhileFenced= */ false,
+        /* started= */ false);
   }
 
   /** Returns the request of a broker that has lost no data, and knows no cluster ID yet. */

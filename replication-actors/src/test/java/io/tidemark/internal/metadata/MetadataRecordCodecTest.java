@@ -83,6 +83,7 @@ class MetadataRecordCodecTest {
               /* minLevel= */ 1,
               /* maxLevel= */ 2),
           new MetadataRecord.FeatureLevelSet(FeatureLevel.of(1)),
+          new MetadataRecord.BrokerStarted(2, 9),
           new MetadataRecord.LeaseRevoked(2, 9),
           new MetadataRecord.SessionExpired(2, 9),
           new MetadataRecord.AclCreated(RULE),

@@ -8,6 +8,8 @@ import static io.tidemark.simulation.engine.ClusterInvariant.HEALTHY_NODES_STAY_
 import io.tidemark.entities.internal.lease.ClusterMembershipView;
 import io.tidemark.entities.internal.lease.OtherMember;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RevokeLease;
 import io.tidemark.simulation.engine.CoverageCounters;
@@ -43,7 +45,9 @@ public final class LinkFaults {
     TWO_VOTERS_LOST,
     FALSE_REPORT,
     LATE_REGISTRATION,
-    LATE_REVOCATION
+    LATE_REVOCATION,
+    SLOW_START,
+    LOST_WHILE_STARTING
   }
 
   private static final int EPISODES = 2;
@@ -89,6 +93,8 @@ public final class LinkFaults {
       case FALSE_REPORT -> reportFalsely();
       case LATE_REGISTRATION -> registerLate();
       case LATE_REVOCATION -> revokeLate();
+      case SLOW_START -> startSlowly();
+      case LOST_WHILE_STARTING -> loseWhileStarting();
     }
     sim.network.heal();
     runForNanos(STABLE_NANOS / 2);
@@ -248,6 +254,41 @@ public final class LinkFaults {
     runForNanos(STABLE_NANOS + MS);
     await("it runs entities again", this::isClusterHealthy);
     sim.network.release();
+  }
+
+  /** Delays the heartbeats of a starting node for several session timeouts. It must stay up. */
+  private void startSlowly() {
+    SimulatedNode node = restartWithoutCatchingUp();
+    sim.network.hold(
+        what ->
+            (what instanceof Heartbeat heartbeat && heartbeat.brokerId() == node.id)
+                || (what instanceof ConfirmSession renewal && renewal.brokerId() == node.id));
+    runForNanos(STABLE_NANOS + random.below(3 * STABLE_NANOS));
+    sim.network.release();
+    node.broker().leaseHolder().caughtUpAt = sim.now;
+  }
+
+  /** Isolates a starting node. The others must remove it, although it refuses no connection. */
+  private void loseWhileStarting() {
+    SimulatedNode node = restartWithoutCatchingUp();
+    long uid = node.broker().leaseHolder().member.uid;
+    allowShutdowns(1, List.of(node));
+    sim.network.isolate(node.id, FOR_EVER);
+    await(
+        "the others have removed it",
+        () ->
+            sim.nodes().stream()
+                .allMatch(it -> it == node || it.broker().leaseHolder().member.hasRemoved(uid)));
+  }
+
+  /** Restarts a follower, which gets its lease but does not report the end of its start. */
+  private SimulatedNode restartWithoutCatchingUp() {
+    SimulatedNode node = random.oneOf(followers());
+    node.crash();
+    node.start();
+    node.broker().leaseHolder().caughtUpAt = sim.now + FOR_EVER;
+    await("it runs entities", this::isClusterHealthy);
+    return node;
   }
 
   /**

@@ -33,6 +33,9 @@ public final class SimulatedLeaseHolder {
 
   private static final long TICK = 50 * MS;
 
+  /** When the node reports the end of its start, so that faults hit starting nodes too. */
+  long caughtUpAt;
+
   final SimulatedAkkaMember member;
   private final SimulatedBroker broker;
   private final SimulatedNode node;
@@ -53,6 +56,7 @@ public final class SimulatedLeaseHolder {
         new FailoverCore.Setup(
             node.id, uid, ClusterTopology.address(node.id), session, STABLE_NANOS);
     this.member = new SimulatedAkkaMember(node, uid);
+    this.caughtUpAt = sim.now + Math.floorMod(uid, 3) * STABLE_NANOS;
     this.lease = new SessionLease();
     this.others = new EndedSessions(session);
     List<String> voters = sim.topology.voterAddresses();
@@ -123,9 +127,10 @@ public final class SimulatedLeaseHolder {
   }
 
   private void confirm(FailoverEffect.RenewLease confirm) {
+    boolean completesStart = confirm.isStarting() && sim.now >= caughtUpAt;
     boolean wasRevoked = isCommitted(RegisteredBroker::revoked);
     broker.forwardToController(
-        new ConfirmSession(node.id, confirm.incarnation()),
+        new ConfirmSession(node.id, confirm.incarnation(), completesStart),
         response -> {
           long before = lease.expiryNanos();
           core.handleRenewalResponse(confirm.requestId(), response, node.clock());

@@ -11,8 +11,9 @@ final class Cluster {
   static final String PASSWORD = "0123456789abcdef";
 
   /** Has the output of each pod, and outlives the test. */
-  static final Path LOGS = Path.of("target", "kubernetes").toAbsolutePath();
+  final Path logs;
 
+  final CpuLimit cpuLimit;
   final Path directory = NamespacedJvm.newDirectory("cluster");
   final Path secrets = directory.resolve("secrets");
   final Path volumes = directory.resolve("volumes");
@@ -23,7 +24,9 @@ final class Cluster {
   final PodNetwork network = new PodNetwork(directory);
   final ClusterDns dns = new ClusterDns(events);
 
-  Cluster() throws IOException {
+  Cluster(Path logs, CpuLimit cpuLimit) throws IOException {
+    this.logs = logs;
+    this.cpuLimit = cpuLimit;
     Certificates.issue(manifests, secrets);
   }
 }

@@ -49,7 +49,7 @@ final class Container {
   }
 
   Process start(PodTemplate template, Path log) throws IOException {
-    List<String> command = new ArrayList<>(CpuLimit.enter(podName));
+    List<String> command = new ArrayList<>(cluster.cpuLimit.enter(podName));
     // Linux shares the CPU between sessions as Kubernetes does between pods with equal requests,
     // so the many threads of a starting JVM do not starve the other pods.
     command.add("setsid");

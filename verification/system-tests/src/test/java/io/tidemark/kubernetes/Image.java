@@ -29,7 +29,12 @@ record Image(List<String> command) {
   private static final Path FURTHER_LIBRARIES = Path.of("target", "example-libraries");
 
   static Image ofExample(Path directory) throws Exception {
-    return build(directory.resolve("release"), UnaryOperator.identity());
+    return build(directory.resolve("release"), UnaryOperator.identity(), Options.FULL_JVM);
+  }
+
+  /** Builds the example so that it starts like the real image, whatever the options say. */
+  static Image withFullJvm(Path directory) throws Exception {
+    return build(directory.resolve("release"), UnaryOperator.identity(), /* isFullJvm= */ true);
   }
 
   /** Builds a bad release, which starts normally but never registers its state machine type. */
@@ -38,16 +43,20 @@ record Image(List<String> command) {
     assertThat(TUTORIAL.resolve("src/main/java/tickets/BoxOffice.java"))
         .content()
         .contains(registration);
-    return build(directory.resolve("bad-release"), source -> source.replace(registration, "null"));
+    return build(
+        directory.resolve("bad-release"),
+        source -> source.replace(registration, "null"),
+        Options.FULL_JVM);
   }
 
-  private static Image build(Path directory, UnaryOperator<String> edit) throws Exception {
+  private static Image build(Path directory, UnaryOperator<String> edit, boolean isFullJvm)
+      throws Exception {
     Files.createDirectories(directory);
     compile(directory, edit);
     copyWitness(directory);
 
     List<String> command =
-        new ArrayList<>(Options.FULL_JVM ? ForkedJava.fullSpeed() : ForkedJava.production());
+        new ArrayList<>(isFullJvm ? ForkedJava.fullSpeed() : ForkedJava.production());
     String tidemark = command.remove(command.size() - 1);
     command.add(
         String.join(
@@ -58,7 +67,7 @@ record Image(List<String> command) {
             directory.toString()));
     // Another module on this class path has a file of the same name.
     command.add("-Dlogback.configurationFile=" + EXAMPLE.resolve("src/main/resources/logback.xml"));
-    if (!Options.FULL_JVM) {
+    if (!isFullJvm) {
       command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
     }
     command.add("-Dakka.extensions.0=" + Witness.class.getName());

@@ -8,6 +8,7 @@ import io.tidemark.kubernetes.Users.Failure;
 import io.tidemark.processes.ForkedJava;
 import io.tidemark.processes.Polling;
 import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +35,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 @ExtendWith(PodNamespaces.class)
 @TestMethodOrder(OrderAnnotation.class)
 class KubernetesTest {
+  private static final Path LOGS = Path.of("target", "kubernetes").toAbsolutePath();
   private static final Predicate<Pod> NO_POD = pod -> false;
 
   /** Only names the pod and its log. The front end's environment does not contain the index. */
@@ -50,8 +52,8 @@ class KubernetesTest {
   @BeforeAll
   static void prepareFiles() throws Exception {
     ForkedJava.production();
-    TemporaryDirectories.delete(Files.createDirectories(Cluster.LOGS));
-    Files.createDirectories(Cluster.LOGS);
+    TemporaryDirectories.delete(Files.createDirectories(LOGS));
+    Files.createDirectories(LOGS);
   }
 
   @Test
@@ -272,7 +274,7 @@ class KubernetesTest {
       statefulSet.awaitRollout();
       return;
     }
-    cluster = new Cluster();
+    cluster = new Cluster(LOGS, new CpuLimit(Options.MILLICORES));
     JsonNode variables = cluster.manifests.container().required("env");
     PodTemplate template =
         new PodTemplate(Image.ofExample(cluster.directory), variables, withSidecars, 0);

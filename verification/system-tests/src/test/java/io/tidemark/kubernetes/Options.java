@@ -6,6 +6,9 @@ import java.time.Duration;
 final class Options {
   static final int ROLLING_UPDATES = Integer.getInteger("tidemark.pods.updates", 1);
 
+  /** How often {@link SlowStartTest} starts all pods and restarts one. */
+  static final int SLOW_STARTS = Integer.getInteger("tidemark.pods.slow-starts", 1);
+
   /** The CPU limit of each pod in thousandths of a core, or 0 for none. It needs cgroup v1. */
   static final int MILLICORES = Integer.getInteger("tidemark.pods.millicores", 0);
 

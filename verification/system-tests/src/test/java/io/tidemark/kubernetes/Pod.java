@@ -51,7 +51,7 @@ final class Pod {
     name = "tickets-" + index;
     address = cluster.network.connect();
     client = new PodClient(address);
-    log = Cluster.LOGS.resolve(name + ".log");
+    log = cluster.logs.resolve(name + ".log");
     sidecar = template.hasSidecar() ? Optional.of(new Sidecar(address)) : Optional.empty();
     if (cluster.manifests.publishesUnreadyPods()) {
       cluster.dns.publish(cluster.manifests.hostNameOf(name), address);
@@ -124,7 +124,7 @@ final class Pod {
     phase = Phase.VANISHED;
     process.destroyForcibly().onExit().join();
     sidecar.ifPresent(Sidecar::kill);
-    CpuLimit.remove(name);
+    cluster.cpuLimit.remove(name);
     cluster.dns.withdraw(cluster.manifests.hostNameOf(name));
     phase = Phase.GONE;
   }

@@ -29,7 +29,8 @@ class LastVoterCheckTest {
         /* kafkaAddress= */ "",
         /* clientPort= */ 0,
         /* revoked= */ false,
-        /* expiredWhileFenced= */ false);
+        /* expiredWhileFenced= */ false,
+        /* started= */ false);
   }
 
   /** Broker 0 is stopping. */

@@ -19,6 +19,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnsw
 import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfirmed;
 import io.tidemark.internal.protocol.controller.MedianTime;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerShuttingDown;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerStarted;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaseRevoked;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
@@ -140,6 +141,9 @@ public final class BrokerLiveness {
     Optional<ControllerResponse> rejection = recognition.grantLease(broker, changes, nowNanos);
     if (rejection.isPresent()) {
       return rejection.get();
+    }
+    if (request.completesStart() && !broker.started()) {
+      changes.add(new BrokerStarted(broker.id(), broker.epoch()));
     }
     sessions.recordHeartbeat(broker.id(), nowNanos);
     changes.add(new NoOperation());

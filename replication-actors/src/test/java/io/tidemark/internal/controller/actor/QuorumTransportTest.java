@@ -152,7 +152,8 @@ class QuorumTransportTest {
             /* kafkaAddress= */ "",
             /* clientPort= */ 0,
             /* revoked= */ false,
-            /* expiredWhileFenced= */ false);
+            /* expiredWhileFenced= */ false,
+            /* started= */ false);
     TestProbe<ReplicaMessage> reports = early.createTestProbe();
 
     early.spawn(

@@ -117,6 +117,25 @@ class BrokerLivenessTest {
   }
 
   @Test
+  void a_broker_counts_as_started_from_its_report_until_it_registers_again() {
+    controller.request(new ConfirmSession(1, new UUID(1, 1)));
+    assertFalse(broker(1).started());
+
+    controller.request(new ConfirmSession(1, new UUID(1, 1), /* completesStart= */ true));
+    controller.request(new ConfirmSession(1, new UUID(1, 1)));
+    controller.tickAt(controller.now + 3 * SECOND);
+    assertTrue(broker(1).hasSessionExpired() && broker(1).started());
+    var snapshot = MetadataSnapshotCodec.encode(controller.image);
+    assertEquals(broker(1), MetadataSnapshotCodec.load(snapshot, 99).brokers().get(1));
+
+    var restart =
+        ControllerFixture.registration(
+            1, /* incarnation= */ 2, /* clean= */ true, /* directory= */ 7);
+    controller.request(restart.withMetadataOffset(controller.image.nextOffset()));
+    assertFalse(broker(1).started());
+  }
+
+  @Test
   void a_revoked_lease_is_never_confirmed_again() {
     controller.reportCrash(1);
     controller.request(revocation(1, 2));

@@ -306,11 +306,12 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void sendLeaseRenewal(FailoverEffect.RenewLease renewal) {
     ActorRef self = getSelf();
+    boolean completesStart = renewal.isStarting() && startedNode().readiness().isCaughtUp();
     startedNode()
         .broker()
         .sendToController(
             Caller.APPLICATION,
-            new ConfirmSession(startedNode().brokerId(), renewal.incarnation()),
+            new ConfirmSession(startedNode().brokerId(), renewal.incarnation(), completesStart),
             response ->
                 self.tell(
                     new RenewalResponded(renewal.requestId(), response), ActorRef.noSender()));

@@ -44,11 +44,14 @@ import org.jspecify.annotations.Nullable;
 public final class FailoverCore {
   private static final long REVOKE_BACKOFF_NANOS = MILLISECONDS.toNanos(200);
 
-  /** For how many session timeouts a member counts as starting after it has joined. */
-  private static final int STARTUP_SESSION_TIMEOUTS = 8;
+  /** For how many session timeouts Akka may report a starting member as unreachable. */
+  private static final int STARTING_MEMBER_SESSION_TIMEOUTS = 2;
 
-  /** How many further session timeouts a starting member gets to return after it was fenced. */
-  private static final int STARTUP_GRACE_SESSION_TIMEOUTS = 2;
+  /**
+   * For how many stable periods a starting member may stay without a session although Akka reaches
+   * it. Its broker probably hangs then, and its entities would otherwise wait forever.
+   */
+  private static final int STARTING_MEMBER_STABLE_PERIODS = 6;
 
   /**
    * This node's identity and the timeouts of fast failover.
@@ -84,9 +87,6 @@ public final class FailoverCore {
    * broken.
    */
   private final Set<Long> reportedBrokenLinks = new HashSet<>();
-
-  /** Measures for how long this node has known each member that registered after it. */
-  private final MemberConditionTimer joinedLaterTimer = new MemberConditionTimer();
 
   /** Measures for how long each member has been fenced with an expired session. */
   private final MemberConditionTimer sessionExpiredTimer = new MemberConditionTimer();
@@ -243,9 +243,10 @@ public final class FailoverCore {
     }
     UUID incarnation = ownIncarnation;
     if (incarnation != null) {
+      boolean isStarting = !registeredBroker(node.uid()).started();
       lease
           .startRenewalIfDue(nowNanos)
-          .ifPresent(id -> effects.add(new RenewLease(id, incarnation)));
+          .ifPresent(id -> effects.add(new RenewLease(id, incarnation, isStarting)));
     }
     boolean hasLease = lease.isValid(nowNanos);
     cluster.uidsWhere(this::isReplacedByNewProcess).forEach(fallback::markExited);
@@ -263,11 +264,6 @@ public final class FailoverCore {
       statusReporter.reportLease(hasLease, nowNanos, effects);
     }
     updateFailureTimers(cluster, hasLease, nowNanos);
-    RegisteredBroker self = brokers.get(node.uid());
-    joinedLaterTimer.update(
-        cluster.uidsWhere(
-            it -> self != null && brokerMatches(it, other -> other.epoch() > self.epoch())),
-        nowNanos);
     if (downingRule() == DowningRule.QUORUM) {
       statusReporter.reportFallback(fallback, nowNanos, effects);
       removeFailedMembers(cluster, nowNanos, effects);
@@ -446,20 +442,20 @@ public final class FailoverCore {
   }
 
   /**
-   * Returns whether a member that has missed its heartbeats may only be short of CPU time. In the
-   * seconds after joining, a JVM starts its replicas and the application, and loads most of their
-   * code. The member has hardly any entities yet, so waiting costs little, whereas a revocation
-   * would make it start all over again. A member that refused connections has probably crashed.
+   * Returns whether a member whose session has expired may only be starting slowly. While a JVM
+   * loads and compiles its code on a fraction of a core, each of its threads gets so little CPU
+   * time that a heartbeat can take seconds, and a revocation would make it start all over again. A
+   * member that has not finished starting therefore needs a second sign of failure: it refused
+   * connections, or Akka's more patient failure detector has lost it too.
    */
   private boolean mayBeBusyStarting(OtherMember member, RegisteredBroker broker) {
-    boolean isStarting =
-        joinedLaterTimer.hasLasted(member, 0)
-            && !joinedLaterTimer.hasLasted(
-                member, STARTUP_SESSION_TIMEOUTS * node.sessionTimeoutNanos());
-    return isStarting
-        && broker.expired()
+    boolean hasRefusedConnections = broker.expiredWhileFenced();
+    return !broker.started()
+        && !hasRefusedConnections
+        && !unreachableTimer.hasLasted(
+            member, STARTING_MEMBER_SESSION_TIMEOUTS * node.sessionTimeoutNanos())
         && !sessionExpiredTimer.hasLasted(
-            member, STARTUP_GRACE_SESSION_TIMEOUTS * node.sessionTimeoutNanos());
+            member, STARTING_MEMBER_STABLE_PERIODS * fallback.stablePeriodNanos());
   }
 
   /**

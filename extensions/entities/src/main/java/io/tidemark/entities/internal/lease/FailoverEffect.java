@@ -10,8 +10,14 @@ import java.util.UUID;
  */
 public sealed interface FailoverEffect {
 
-  /** Renews this node's lease by asking the controller quorum to confirm its session. */
-  record RenewLease(long requestId, UUID incarnation) implements FailoverEffect {}
+  /**
+   * Renews this node's lease by asking the controller quorum to confirm its session.
+   *
+   * @param isStarting whether the metadata still shows this node as starting. The request must then
+   *     report the end of the start if the node has caught up
+   */
+  record RenewLease(long requestId, UUID incarnation, boolean isStarting)
+      implements FailoverEffect {}
 
   /** Asks the controller to revoke a lease. The result arrives through the metadata. */
   record Revoke(RevokeLease request) implements FailoverEffect {}

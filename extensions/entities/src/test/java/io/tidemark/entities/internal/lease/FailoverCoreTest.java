@@ -7,6 +7,7 @@ import static io.tidemark.entities.internal.lease.LeaseFixtures.memberWithUid;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.older;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.registeredBroker;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.reportedDead;
+import static io.tidemark.entities.internal.lease.LeaseFixtures.startingBroker;
 import static io.tidemark.entities.internal.lease.LeaseFixtures.unreachableMember;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -237,38 +238,74 @@ class FailoverCoreTest {
     assertTrue(isDowned(OTHER), "the expired lease is not waited out a second time");
   }
 
-  /** Lets node 2 register after this node, and be a member until the given time. */
-  private RegisteredBroker joinLater(long until) {
-    RegisteredBroker later = registeredBroker(2, /* epoch= */ 7, incarnation(2), new UUID(2, 0));
-    change(0, broker(1), later);
-    advanceThrough(0, until, OTHER);
-    return later;
+  /** Returns a broker that has not reported the end of its start. */
+  private static RegisteredBroker starting(int id) {
+    return startingBroker(id, /* epoch= */ 1, incarnation(id), new UUID(id, 0));
   }
 
   @Test
-  void a_starting_member_that_misses_heartbeats_gets_a_grace_period_of_two_session_timeouts() {
-    change(SESSION, expired(joinLater(SESSION)));
-    advanceThrough(SESSION, 3 * SESSION - 100 * MS, OTHER);
+  void a_starting_member_that_akka_reaches_keeps_its_lease_for_a_minute_without_a_session() {
+    change(0, broker(1), expired(starting(2)));
+    advanceThrough(0, 60_000 * MS, OTHER);
     assertEquals(List.of(), revocations());
 
-    advanceTo(3 * SESSION, OTHER);
+    advanceThrough(60_100 * MS, 60_200 * MS, OTHER);
     assertEquals(List.of("1 takes over from 2"), revocations());
   }
 
   @Test
-  void a_starting_member_that_has_crashed_loses_its_lease_without_a_grace_period() {
-    change(SESSION, reportedDead(joinLater(SESSION)).asExpiredWhileFenced());
-    advanceThrough(SESSION, SESSION + 600 * MS, OTHER);
+  void when_all_nodes_start_together_the_oldest_keeps_its_lease_although_it_is_fenced_repeatedly() {
+    for (long now = 0; now < 200_000 * MS; now += 20_000 * MS) {
+      change(now, starting(1), expired(starting(2)));
+      advanceThrough(now, now + 19_000 * MS, older(OTHER));
+      change(now + 19_000 * MS, starting(2));
+      advanceThrough(now + 19_100 * MS, now + 19_900 * MS, older(OTHER));
+    }
+
+    assertEquals(List.of(), revocations());
+  }
+
+  @Test
+  void a_starting_member_loses_its_lease_when_akka_has_not_reached_it_for_two_session_timeouts() {
+    change(0, broker(1), expired(starting(2)));
+    advanceThrough(0, 2 * SESSION, unreachableMember(2));
+    assertEquals(List.of(), revocations());
+
+    advanceTo(2 * SESSION + 100 * MS, unreachableMember(2));
+    assertEquals(List.of("1 takes over from 2"), revocations());
+  }
+
+  @Test
+  void a_starting_member_that_has_crashed_loses_its_lease_as_soon_as_its_session_expires() {
+    change(0, broker(1), reportedDead(starting(2)).asExpiredWhileFenced());
+    advanceThrough(0, 100 * MS, OTHER);
 
     assertEquals(List.of("1 takes over from 2"), revocations());
   }
 
   @Test
-  void a_fully_started_member_that_misses_heartbeats_loses_its_lease_without_a_grace_period() {
-    change(8 * SESSION, expired(joinLater(8 * SESSION)));
-    advanceThrough(8 * SESSION, 8 * SESSION + 600 * MS, OTHER);
+  void a_member_that_has_just_finished_starting_loses_its_lease_as_soon_as_its_session_expires() {
+    RegisteredBroker later = startingBroker(2, /* epoch= */ 7, incarnation(2), new UUID(2, 0));
+    change(0, broker(1), later);
+    advanceThrough(0, SESSION, OTHER);
+
+    change(SESSION, expired(later.asStarted()));
+    advanceTo(SESSION, OTHER);
 
     assertEquals(List.of("1 takes over from 2"), revocations());
+  }
+
+  @Test
+  void a_node_renews_its_lease_as_a_starting_node_until_the_metadata_shows_it_as_started() {
+    change(0, starting(1));
+    advanceTo(0);
+    change(SESSION, broker(1));
+    advanceTo(SESSION);
+
+    assertThat(effects)
+        .filteredOn(RenewLease.class::isInstance)
+        .map(it -> ((RenewLease) it).isStarting())
+        .containsExactly(true, false);
   }
 
   @Test

@@ -11,8 +11,12 @@ import java.util.UUID;
 final class LeaseFixtures {
   private LeaseFixtures() {}
 
-  /** Returns a broker that has never been fenced. */
+  /** Returns a broker that has finished starting, and has never been fenced. */
   static RegisteredBroker registeredBroker(int id, long epoch, UUID incarnation, UUID directoryId) {
+    return startingBroker(id, epoch, incarnation, directoryId).asStarted();
+  }
+
+  static RegisteredBroker startingBroker(int id, long epoch, UUID incarnation, UUID directoryId) {
     return new RegisteredBroker(
         id,
         epoch,
@@ -29,7 +33,8 @@ final class LeaseFixtures {
         /* kafkaAddress= */ "",
         /* clientPort= */ 0,
         /* revoked= */ false,
-        /* expiredWhileFenced= */ false);
+        /* expiredWhileFenced= */ false,
+        /* started= */ false);
   }
 
   /** Returns the broker after the controller has fenced it because its session timed out. */

@@ -234,8 +234,16 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * Asks for proof that the quorum considers this process of the broker (its incarnation) alive. It
    * is needed for work that only one node may do. A heartbeat is not a proof, because a replaced
    * controller may still respond to it.
+   *
+   * @param completesStart whether the broker also reports that it has finished starting
    */
-  record ConfirmSession(int brokerId, UUID incarnation) implements ControllerRequest {
+  record ConfirmSession(int brokerId, UUID incarnation, boolean completesStart)
+      implements ControllerRequest {
+    /** Creates a request that only renews the lease. */
+    public ConfirmSession(int brokerId, UUID incarnation) {
+      this(brokerId, incarnation, /* completesStart= */ false);
+    }
+
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.CLUSTER_ACTION;

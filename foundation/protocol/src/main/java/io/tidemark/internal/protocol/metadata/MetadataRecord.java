@@ -62,6 +62,9 @@ public sealed interface MetadataRecord {
   /** The broker is handing over its leaderships, and gets no new ones until it registers again. */
   record BrokerShuttingDown(int brokerId, long brokerEpoch) implements MetadataRecord {}
 
+  /** The broker has finished starting, so an expired session now suffices to revoke its lease. */
+  record BrokerStarted(int brokerId, long brokerEpoch) implements MetadataRecord {}
+
   /** Other nodes take over the broker's entities. It gets no lease until it registers again. */
   record LeaseRevoked(int brokerId, long brokerEpoch) implements MetadataRecord {}
 
