@@ -96,8 +96,10 @@ public final class FailoverDurationTracker {
             broker,
             activeControllerId,
             timedOut ? estimateFailureTimeNanos(broker, nowNanos) : nowNanos);
-      } else if (broker.isSuspected() && !previous.fenced()) {
-        failureOf(FailoverCore.uidOf(broker.incarnation())).failedAtNanos = nowNanos;
+      } else if (broker.fenced() && !previous.fenced()) {
+        // The revocation can follow much later, for example if the broker is still starting.
+        failureOf(FailoverCore.uidOf(broker.incarnation())).failedAtNanos =
+            broker.expired() ? estimateFailureTimeNanos(broker, nowNanos) : nowNanos;
       } else if (previous.fenced() && !broker.fenced()) {
         // The broker has returned, so a later failure does not count from this one.
         unreportedFailures.computeIfPresent(

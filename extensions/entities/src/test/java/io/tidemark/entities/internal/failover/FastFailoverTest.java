@@ -25,7 +25,9 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Failover;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.Counters;
+import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -64,6 +66,11 @@ class FastFailoverTest {
       kit.restart(1);
       startOn(kit.node(1));
       awaitRegions(kit.node(1));
+      // A node that never reported the end of its start would fail over more slowly.
+      await(
+          () ->
+              Node.of(cut).broker().image().brokers().values().stream()
+                  .allMatch(RegisteredBroker::started));
       sendContinuously(cut);
       long cutAt = System.nanoTime();
       kit.isolate(2);

@@ -60,6 +60,15 @@ class FailoverDurationTrackerTest {
   }
 
   @Test
+  void downtime_includes_the_wait_between_the_expiry_of_a_session_and_the_revocation() {
+    times.applyMetadata(List.of(expired(ALIVE)), 1, 5_000);
+    times.applyMetadata(List.of(SILENT), 1, 11_000);
+    times.recordRemoval(22, 11_200);
+
+    assertEquals(List.of(new CompletedFailover(SILENT, 1, 8_200)), times.drainCompleted());
+  }
+
+  @Test
   void downtime_is_measured_for_a_node_that_restarts_before_it_is_fenced() {
     times.applyMetadata(List.of(broker(23)), 1, 100);
     times.recordRemoval(22, 300);
