@@ -170,7 +170,9 @@ final class SimulatedAkkaMember {
 
   ClusterJoinCore.View joinView() {
     var status = hasJoined() ? ClusterJoinCore.Status.UP : ClusterJoinCore.Status.OUTSIDE;
-    return new ClusterJoinCore.View(status, members.keySet(), gossipedWith);
+    Set<Long> seenBy = new HashSet<>(gossipedWith);
+    seenBy.add(uid);
+    return new ClusterJoinCore.View(status, members.keySet(), seenBy);
   }
 
   ClusterMembershipView view() {

@@ -77,7 +77,9 @@ public final class ClusterJoinCore {
    * What this node knows about its own Akka cluster. Members are identified by their UIDs.
    *
    * @param seenBy the members that have seen the current gossip. Being listed proves less, because
-   *     a node that has asked two clusters to admit it is listed in both
+   *     a node that has asked two clusters to admit it is listed in both. Akka fills the view with
+   *     the members of its first gossip one by one, and this set is empty until it has added them
+   *     all
    */
   public record View(Status status, Set<Long> members, Set<Long> seenBy) {}
 
@@ -215,7 +217,8 @@ public final class ClusterJoinCore {
     // The controller excludes a node that claims recognition in vain. So wait while this node's
     // view may be incomplete, or a recognized member in it may still turn out to gossip.
     boolean mayBeIncomplete =
-        view.status() == Status.JOINING && wasHeardRecently(node.uid(), view, nowNanos);
+        (view.status() == Status.JOINING || view.seenBy().isEmpty())
+            && wasHeardRecently(node.uid(), view, nowNanos);
     if (mayBeIncomplete
         || members.stream().anyMatch(it -> wasHeardRecently(it.uid(), view, nowNanos))) {
       return List.of();

@@ -155,6 +155,15 @@ class ClusterJoinCoreTest {
   }
 
   @Test
+  void a_node_that_is_welcomed_as_up_does_not_claim_recognition_before_it_sees_the_other_members() {
+    recognize(List.of(3L));
+
+    assertEquals(List.of(), decide(new View(Status.UP, Set.of(1L), Set.of())));
+    assertEquals(
+        List.of(new Effect.SendToController(new AddClusterMember(1, 3))), decide(up(1L, 3L)));
+  }
+
+  @Test
   void a_node_that_has_gossiped_with_a_recognized_member_asks_to_be_added() {
     recognize(List.of(3L));
 
