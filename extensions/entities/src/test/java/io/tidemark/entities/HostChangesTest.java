@@ -73,6 +73,8 @@ class HostChangesTest {
       remote.RemoteActorRefProvider
       remote.RemoteTransport
       remote.artery.ArteryTransport
+      remote.artery.AssociationState
+      remote.artery.SharedTestState
       """;
 
   @ParameterizedTest

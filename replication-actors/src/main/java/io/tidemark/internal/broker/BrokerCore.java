@@ -101,7 +101,7 @@ public final class BrokerCore {
   private final DiskHealthMonitor diskHealth;
   private final ControllerRequestForwarder forwarder;
   private final BrokerMetadataCache metadataCache = new BrokerMetadataCache();
-  private final ReadinessReporter readiness;
+  private final FencingReporter fencingReporter;
   private final StalledReplicaReporter stalls;
   private final BrokerTickSchedule ticks = new BrokerTickSchedule();
   private final DeletedTopicNames deletedTopics = new DeletedTopicNames();
@@ -143,7 +143,7 @@ public final class BrokerCore {
     this.diskHealth = new DiskHealthMonitor(self, MILLISECONDS.toNanos(setup.flushTimeMaxMs()));
     this.stalls = new StalledReplicaReporter(self);
     this.forwarder = new ControllerRequestForwarder(requestIds);
-    this.readiness = new ReadinessReporter(self, voterCount);
+    this.fencingReporter = new FencingReporter(self, voterCount);
   }
 
   /**
@@ -237,7 +237,7 @@ public final class BrokerCore {
     restartFailedReplicas(nowNanos);
     reconcileReplicas(nowNanos, effects);
     if (!isShutdownPending && !isShutDown()) {
-      readiness.nextReport(image, brokerEpoch(), nowNanos).ifPresent(effects::add);
+      fencingReporter.nextReport(image, brokerEpoch()).ifPresent(effects::add);
     }
     maybeCompleteShutdown(effects);
   }
@@ -251,7 +251,6 @@ public final class BrokerCore {
     deletedTopics.handleMetadataChange(change);
     views.handleMetadataChange(change);
     logFailures.handleMetadataChange(change);
-    readiness.handleMetadataChange(change);
     reconcileReplicas(nowNanos, effects);
   }
 
