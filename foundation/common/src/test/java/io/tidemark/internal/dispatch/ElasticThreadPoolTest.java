@@ -6,6 +6,8 @@ import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadInfo;
 import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.util.List;
@@ -13,6 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.locks.LockSupport;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -55,6 +58,38 @@ class ElasticThreadPoolTest {
 
       runAsync(() -> {}, lane).get();
     }
+  }
+
+  /** A monitor that sampled an idle pool every 10 ms would wait 200 times before it exits. */
+  @Test
+  void the_monitor_rests_while_the_pool_is_idle() throws Exception {
+    runAsync(() -> {}, lane).get();
+    Thread monitor = threads.get(0);
+    long waits = 0;
+
+    for (ThreadInfo info; (info = infoOf(monitor)) != null; monitor.join(50)) {
+      waits = info.getWaitedCount();
+    }
+
+    assertThat(waits).isLessThan(50);
+  }
+
+  @Test
+  void a_resting_monitor_wakes_up_when_a_task_blocks() throws Exception {
+    runAsync(() -> {}, lane).get();
+    Thread monitor = threads.get(0);
+    while (monitor.isAlive() && LockSupport.getBlocker(monitor) != pool) {
+      monitor.join(1);
+    }
+
+    lane.execute(gate::join);
+
+    runAsync(() -> {}, lane).get();
+  }
+
+  @SuppressWarnings("deprecation") // Java 17 has no threadId().
+  private static ThreadInfo infoOf(Thread thread) {
+    return ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId());
   }
 
   @Test

@@ -7,7 +7,6 @@ import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileStore;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -110,12 +109,9 @@ public final class DiskSpaceMonitor {
         availableBytes < minFreeBytes ? formatDiskFullMessage(availableBytes) : null);
   }
 
+  /** The file is usually missing, and an exception for each measurement would cost CPU time. */
   private long reserveFileBytes() throws IOException {
-    try {
-      return Files.size(reserveFile);
-    } catch (NoSuchFileException e) {
-      return 0;
-    }
+    return Files.exists(reserveFile) ? Files.size(reserveFile) : 0;
   }
 
   /**
