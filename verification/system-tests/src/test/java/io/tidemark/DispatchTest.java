@@ -99,7 +99,8 @@ class DispatchTest {
               "the others carry no votes",
               "ResponseReceived AppendRequested RequestReceived BeginEpochReceived ExistingClusterFound CreateRequested"
                   + " DiskHangs EndEpochReceived HelloResponseReceived HelloRequestReceived LogFailed LogPersisted AddressChanged"
-                  + " ResignRequested SnapshotCreated VoterSuspected TimePassed VoterChangeRequested"),
+                  + " ResignRequested SnapshotCreated VoterSuspected TimePassed VoterChangeRequested"
+                  + " LeadershipCheckRequested"),
           new Exemption(
               "MetadataInvariants ControllerRequest",
               "the others must not expand an ISR, and must wait for their commit",
@@ -147,7 +148,7 @@ class DispatchTest {
               "BrokerTickSchedule BrokerInput",
               "all others are news",
               "ControllerMoved ShutdownRequested LogQuarantined RepairProgressed MetadataChanged PeerDied"
-                  + " RangeFetched RangeRequested ReplicaErased ForwardRequested TopicRequested"),
+                  + " RangeFetched RangeRequested ReplicaErased TopicRequested"),
           new Exemption("QuorumMessageFilter Verdict", "it needs nothing", "Drop"),
           new Exemption(
               "LogFileEffectExecutor BrokerEffect",
@@ -234,7 +235,7 @@ class DispatchTest {
               "refused: members do not ask for them",
               "Accepted BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse Described Failed"
                   + " ListOffsetsResponse ProduceResponse ReadStreamResponse SessionResponse"
-                  + " ConfirmEpochResponse FetchProducerIdsResponse PushHighWatermarkResponse WakeFollowerResponse"),
+                  + " FetchProducerIdsResponse PushHighWatermarkResponse WakeFollowerResponse"),
           new Exemption(
               "ControllerReplicaCore ControllerRequest",
               "the controller decides the others",
@@ -262,7 +263,7 @@ class DispatchTest {
               "RespondToHello RespondToVote RespondToVoterChange BecameLeader Fatal HighWatermarkMoved"
                   + " LeaderChanged LostLeadership RecordsRead RecoverLog Replicate SnapshotLoaded"
                   + " SnapshotRead TakeSnapshot"
-                  + " VotersAppended"),
+                  + " VotersAppended LeadershipChecked"),
           new Exemption(
               "ReaderActor Command",
               "they are no calls; each has its own handler",

@@ -9,10 +9,10 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.ActorRef;
 import akka.actor.typed.ActorSystem;
-import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.internal.failover.EntityLeaseGate;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.Serializable;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.stream.IntStream;
@@ -25,8 +25,7 @@ class SlowSerializerTest {
   private static final Semaphore SERIALIZERS = new Semaphore(0);
   private static final int LINKS = 6;
 
-  /** Each renewal of a lease is one record, so three nodes need more than a session for these. */
-  private static final int RENEWALS = 45;
+  private static final Duration LONGER_THAN_A_SESSION = Duration.ofSeconds(6);
 
   private record SlowToWrite() implements Serializable {
     private Object writeReplace() {
@@ -56,9 +55,9 @@ class SlowSerializerTest {
         await(() -> SERIALIZERS.getQueueLength() >= nodes.size());
         sendOnAllLinks(nodes, new SlowToWrite());
 
-        long before = metadataOffset(kit.node(1));
+        long earlierLeasesExpiredNanos = System.nanoTime() + LONGER_THAN_A_SESSION.toNanos();
+        await(() -> System.nanoTime() - earlierLeasesExpiredNanos > 0);
         for (ActorSystem<Void> node : nodes) {
-          await(() -> metadataOffset(node) >= before + RENEWALS);
           await(EntityLeaseGate.of(node.classicSystem())::isOpen);
         }
         // Two links to one node may share an inbound lane.
@@ -79,9 +78,5 @@ class SlowSerializerTest {
           .map(to -> from.classicSystem().actorSelection(to.address() + "/user/nobody"))
           .forEach(it -> it.tell(message, ActorRef.noSender()));
     }
-  }
-
-  private static long metadataOffset(ActorSystem<?> node) {
-    return Node.of(node).broker().image().nextOffset();
   }
 }

@@ -15,6 +15,8 @@ import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
 import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
+import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
@@ -34,6 +36,7 @@ import java.util.Deque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -187,6 +190,8 @@ public final class QuorumCore {
       handleResponse(received.requestId(), received.response(), step);
     } else if (input instanceof QuorumInput.SnapshotCreated snapshot) {
       snapshots.storeSnapshot(snapshot, step);
+    } else if (input instanceof QuorumInput.LeadershipCheckRequested check) {
+      handleLeadershipCheck(check, step);
     } else {
       processElectionInput(input, step);
     }
@@ -245,14 +250,40 @@ public final class QuorumCore {
     }
   }
 
+  private void handleLeadershipCheck(QuorumInput.LeadershipCheckRequested check, QuorumStep step) {
+    QuorumLeader leader = roles.leaderRole();
+    if (leader != null && leader.epoch() == check.epoch()) {
+      leader.checkLeadership(check.token(), step);
+    } else {
+      step.add(new QuorumEffect.LeadershipChecked(check.token(), /* isConfirmed= */ false));
+    }
+  }
+
   /**
-   * Passes a request for the metadata log, usually a fetch, to the leader role. A member that does
-   * not lead rejects the request and names the leader, so that the sender can retry there.
+   * Returns whether the input confirms an epoch, but does not come from a voter's directory and so
+   * must be dropped. A node with a voter's ID and a new disk has forgotten whether it has voted for
+   * a newer leader.
+   */
+  public boolean isConfirmationByNonVoter(QuorumInput input, @Nullable UUID senderDirectory) {
+    return input instanceof QuorumInput.ResponseReceived received
+        && received.response() instanceof ConfirmEpochResponse confirmation
+        && !roles.voters().contains(confirmation.replicaId(), senderDirectory);
+  }
+
+  /**
+   * Passes a request for the metadata log, usually a fetch, to the leader role. A follower only
+   * confirms its epoch. Otherwise a member that does not lead rejects the request and names the
+   * leader, so that the sender can retry there.
    */
   private void handleRequest(long token, ReplicaRequest<?> request, QuorumStep step) {
     QuorumLeader leader = roles.leaderRole();
     if (leader != null) {
       leader.handleRequest(token, request, step);
+      return;
+    }
+    var confirmCurrentEpoch = new ConfirmEpochRequest(PartitionId.METADATA, epoch());
+    if (roles.followerRole() != null && request.equals(confirmCurrentEpoch)) {
+      step.respond(token, new ConfirmEpochResponse(ErrorCode.NONE, member.brokerId(), epoch()));
       return;
     }
     ErrorCode error = nonLeaderError(request.partition(), request.leaderEpoch());
@@ -279,7 +310,7 @@ public final class QuorumCore {
     return ErrorCode.NOT_LEADER_OR_FOLLOWER;
   }
 
-  /** Passes the leader's response to the follower role, or drops it if that role has ended. */
+  /** Passes a response to the role that sent the request, or drops it if that role has ended. */
   private void handleResponse(long requestId, ReplicaResponse response, QuorumStep step) {
     if (response instanceof FetchResponse fetched) {
       handleFetchResponse(requestId, fetched, step);
@@ -289,6 +320,11 @@ public final class QuorumCore {
       QuorumFollower follower = roles.followerRole();
       if (follower != null) {
         follower.handleOffsetsForLeaderEpochResponse(requestId, epochEnd, step);
+      }
+    } else if (response instanceof ConfirmEpochResponse confirmation) {
+      QuorumLeader leader = roles.leaderRole();
+      if (leader != null) {
+        leader.handleConfirmEpochResponse(requestId, confirmation, step);
       }
     } else {
       throw new IllegalArgumentException("unexpected answer " + response);

@@ -16,6 +16,7 @@ import io.tidemark.internal.metadata.TwoFeatureLevels;
 import io.tidemark.internal.partition.model.ReplicaNotice;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ReportReplicas;
@@ -118,6 +119,19 @@ class BrokerCoreTest {
     handle(diskBusyFor(1));
 
     assertEquals(BrokerCore.TICK_NANOS, core.nanosUntilNextTick(now));
+  }
+
+  @Test
+  void an_idle_broker_keeps_its_long_tick_while_it_forwards_the_renewals_of_a_lease() {
+    passTo(4_500);
+
+    handle(new BrokerInput.ForwardRequested(7, new ConfirmSession(SELF, new UUID(1, 1))));
+    var sent = (BrokerEffect.SendToController) effects.get(effects.size() - 1);
+    var confirmed = new ControllerResponse.SessionConfirmed(ErrorCode.NONE, 2_000);
+    handle(new BrokerInput.ControllerResponded(sent.requestId(), confirmed));
+
+    assertEquals(new BrokerEffect.Respond(7, confirmed), effects.get(effects.size() - 1));
+    assertEquals(4 * BrokerCore.TICK_NANOS, core.nanosUntilNextTick(now));
   }
 
   @Test

@@ -124,12 +124,10 @@ class ControllerCoreTest {
   }
 
   @Test
-  void a_session_is_confirmed_only_after_the_quorum_commits_a_record() {
+  void confirming_a_session_appends_no_record() {
     ControllerFixture controller = ControllerFixture.withBrokers(1).withAkkaClusterOf(1);
     controller.holdCommits();
     long token = controller.submit(new ConfirmSession(1, new UUID(1, 1)));
-    assertNull(controller.responses.get(token), "a controller that was replaced must not answer");
-    controller.commitAll();
     assertEquals(new SessionConfirmed(ErrorCode.NONE, 2_000), controller.responses.get(token));
   }
 

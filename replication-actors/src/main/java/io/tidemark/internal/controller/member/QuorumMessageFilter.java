@@ -166,7 +166,8 @@ public final class QuorumMessageFilter {
 
   /** Checks and delivers a peer's response to a request of this node. */
   public void handleResponse(NodeIdentity from, QuorumInput response) {
-    if (admitPeer(from, true, reason -> {})) {
+    if (admitPeer(from, true, reason -> {})
+        && !components.quorum().isConfirmationByNonVoter(response, from.directory())) {
       if (response instanceof QuorumInput.HelloResponseReceived it
           && leadsWithOwnId(it.response())) {
         components

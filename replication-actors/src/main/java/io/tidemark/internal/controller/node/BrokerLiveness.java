@@ -21,7 +21,6 @@ import io.tidemark.internal.protocol.controller.MedianTime;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerShuttingDown;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaseRevoked;
-import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.SessionExpired;
 import java.util.Optional;
 import java.util.Set;
@@ -109,9 +108,8 @@ public final class BrokerLiveness {
   }
 
   /**
-   * Renews a broker's lease. A no-op record delays the reply until the quorum has committed
-   * something after the request. This proves that any later controller is elected after the
-   * request, and that controller grants the broker a full session timeout.
+   * Renews a broker's lease. This controller may have been replaced without noticing, so {@code
+   * ControllerReplicaCore} holds the reply back until the voters have confirmed its leadership.
    */
   public ControllerResponse confirmSession(
       ConfirmSession request, MetadataBatchBuilder changes, long nowNanos) {
@@ -142,7 +140,6 @@ public final class BrokerLiveness {
       return rejection.get();
     }
     sessions.recordHeartbeat(broker.id(), nowNanos);
-    changes.add(new NoOperation());
     return new SessionConfirmed(ErrorCode.NONE, sessions.timeoutMs());
   }
 

@@ -17,6 +17,7 @@ import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
@@ -68,6 +69,7 @@ public final class QuorumLeader {
   private final VoterChangeHandler voterChanges;
   private final QuorumAppendBuffer appends;
   private final VoterLivenessTracker liveness;
+  private final QuorumLeadershipCheck leadershipCheck;
   private final HelloRequest hello;
   private final long slowVotersNanos;
 
@@ -94,6 +96,8 @@ public final class QuorumLeader {
     this.hello = initial.hello();
     this.slowVotersNanos = initial.slowVotersNanos();
     this.voterChanges = new VoterChangeHandler(core, settings, liveness, voters, votersOffset);
+    this.leadershipCheck =
+        new QuorumLeadershipCheck(self, epoch, voterChanges::voters, settings.retryBackoffNanos());
     // The epoch's first record, which start() writes, gets the current log end offset.
     this.appends = new QuorumAppendBuffer(epoch, writer, end + 1);
   }
@@ -291,6 +295,16 @@ public final class QuorumLeader {
     appends.append(batches, core.highWatermark(), step);
   }
 
+  /** Starts to check with the voters that this leader has not been replaced. */
+  public void checkLeadership(long token, QuorumStep step) {
+    leadershipCheck.start(token, step);
+  }
+
+  public void handleConfirmEpochResponse(
+      long requestId, ConfirmEpochResponse response, QuorumStep step) {
+    leadershipCheck.handleResponse(requestId, response, step);
+  }
+
   public QuorumDescription describe(long nowNanos) {
     return QuorumDescriber.describe(core, voters(), endOffset(), nowNanos);
   }
@@ -355,6 +369,7 @@ public final class QuorumLeader {
       sendBeginQuorumEpoch(step);
     }
     step.replicate(out -> core.completeDelayedFetches(out));
+    leadershipCheck.advance(step);
   }
 
   /**
@@ -448,12 +463,14 @@ public final class QuorumLeader {
   public void stopLeading(QuorumStep step) {
     step.replicate(out -> core.end(ErrorCode.NOT_LEADER_OR_FOLLOWER, out));
     voterChanges.failPendingRequest(step);
+    leadershipCheck.failAll(step);
     step.add(new QuorumEffect.LostLeadership(core.epoch()));
   }
 
   public long nextDeadline(long nowNanos) {
+    long nextRequestNanos = Math.min(nextAnnouncementNanos, leadershipCheck.nextDeadline());
     return Math.min(
-        Math.min(nextAnnouncementNanos, majorityDeadlineNanos()),
+        Math.min(nextRequestNanos, majorityDeadlineNanos()),
         Math.min(slowDiskDetector.nextDeadline(), core.nextDeadline(nowNanos)));
   }
 }

@@ -74,6 +74,13 @@ public sealed interface QuorumEffect {
     }
   }
 
+  /**
+   * Responds to a request to check this member's leadership.
+   *
+   * @param isConfirmed whether any later leader will have been elected after that request
+   */
+  record LeadershipChecked(long token, boolean isConfirmed) implements QuorumEffect {}
+
   record SendBeginEpoch(int to, BeginQuorumEpoch message) implements Message {}
 
   record SendEndEpoch(int to, EndQuorumEpoch message) implements Message {}

@@ -72,6 +72,12 @@ public sealed interface QuorumInput {
   record VoterChangeRequested(long token, VoterChange change) implements QuorumInput {}
 
   /**
+   * A request to check with the voters that this member still leads {@code epoch}. The response is
+   * a {@link QuorumEffect.LeadershipChecked} with the same token.
+   */
+  record LeadershipCheckRequested(long token, int epoch) implements QuorumInput {}
+
+  /**
    * An operator confirms that there never was a quorum, so this member forms it alone. Has no
    * effect if the member knows voters or finds some meanwhile.
    */

@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.ControllerCore;
 import io.tidemark.internal.controller.ControllerSettings;
+import io.tidemark.internal.controller.config.FeatureLevelChanges;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.metadata.BrokerFixtures;
@@ -17,20 +18,27 @@ import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.partition.PendingRequests;
 import io.tidemark.internal.partition.ScenarioDisk;
 import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AddVoter;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ClaimRecognition;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DescribeQuorum;
+import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;
 import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfirmed;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.quorum.LoneMember;
 import io.tidemark.internal.quorum.QuorumCore;
 import io.tidemark.internal.quorum.StaleDirectoryCheck;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.internal.replication.ReplicaEffect;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -39,6 +47,7 @@ import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,6 +59,7 @@ class ControllerReplicaCoreTest {
   private final Deque<ByteBuffer> reads = new ArrayDeque<>();
   private final List<Object> announced = new ArrayList<>();
   private final List<Object> greeted = new ArrayList<>();
+  private final List<ReplicaEffect.Send> sent = new ArrayList<>();
   private QuorumCore quorum;
   private ControllerReplicaCore core;
   private long now;
@@ -127,6 +137,7 @@ class ControllerReplicaCoreTest {
       case "clusterId" -> {}
       case "reportRejectedByVoters" -> hasGivenUp = true;
       case "sendHello" -> greeted.add(with[0]);
+      case "sendReplicaRequest" -> sent.add((ReplicaEffect.Send) with[1]);
       case "generation" -> {
         return generation;
       }
@@ -166,6 +177,92 @@ class ControllerReplicaCoreTest {
     assertEquals(1, Collections.frequency(announced, 1));
     assertEquals(ErrorCode.BROKER_ID_NOT_REGISTERED, errorOf(new AddVoter(2)));
     assertEquals(ErrorCode.INVALID_REQUEST, errorOf(new RemoveVoter(1)), "the last voter");
+  }
+
+  @Test
+  void a_lease_is_granted_only_after_a_voter_has_confirmed_the_leadership_from_its_own_directory() {
+    List<ControllerResponse> responses = requestLeaseAsLeaderOfThreeVoters();
+    var confirmation =
+        new QuorumInput.ResponseReceived(
+            sent.get(0).requestId(), new ConfirmEpochResponse(ErrorCode.NONE, 2, quorum.epoch()));
+    assertEquals(List.of(), responses, "a controller that was replaced must not grant a lease");
+
+    core.messageFilter().handleResponse(voter2With(new UUID(2, 99)), confirmation);
+    assertEquals(List.of(), responses, "a new directory has forgotten the voter's votes");
+
+    core.messageFilter().handleResponse(voter2With(new UUID(2, 0)), confirmation);
+    assertEquals(List.of(new SessionConfirmed(ErrorCode.NONE, 2_000)), responses);
+  }
+
+  @Test
+  void a_lease_is_refused_if_the_controller_resigns_before_the_voters_have_confirmed_it() {
+    List<ControllerResponse> responses = requestLeaseAsLeaderOfThreeVoters();
+
+    core.handleQuorumInput(new QuorumInput.ResignRequested());
+
+    assertEquals(ErrorCode.NOT_CONTROLLER, responses.get(0).error());
+  }
+
+  private NodeIdentity voter2With(UUID directory) {
+    NodeIdentity self = core.messageFilter().self();
+    return new NodeIdentity(
+        self.cluster(),
+        /* generation= */ 0,
+        /* restoredFrom= */ null,
+        /* id= */ 2,
+        directory,
+        "host2:1",
+        self.voters(),
+        self.endOffset());
+  }
+
+  /** Returns the list that receives the response. */
+  private List<ControllerResponse> requestLeaseAsLeaderOfThreeVoters() {
+    disk.put(
+        new LogEvent.VotersRecorded(
+            IntStream.rangeClosed(1, 3)
+                .mapToObj(id -> new Voter(id, new UUID(id, 0), "host" + id + ":1"))
+                .toList()));
+    startWith("host1:1", "host2:1", "host3:1");
+    waitForOthers();
+    core.handleQuorumInput(LoneMember.preVoteGrantedBy(2, /* epoch= */ 0));
+    flush();
+    core.handleQuorumInput(LoneMember.voteGrantedBy(2, /* epoch= */ 1));
+    commitWithVoter2();
+    now += FeatureLevelChanges.FIRST_REGISTRATIONS_TIMEOUT_NANOS;
+    UUID incarnation = new UUID(1, 1);
+    var registered =
+        (ControllerResponse.BrokerRegistered)
+            committed(BrokerFixtures.registration(1, incarnation, new UUID(1, 0), "host1:1"));
+    long offset = disk.state().endOffset();
+    committed(
+        new Heartbeat(1, registered.brokerEpoch(), offset, false, List.of(), ClockReading.NONE));
+    committed(new ClaimRecognition(1, 0, false, List.of(), 30_000, true));
+    List<ControllerResponse> responses = new ArrayList<>();
+    core.handleRequest(new ConfirmSession(1, incarnation), responses::add);
+    commitWithVoter2();
+    return responses;
+  }
+
+  private ControllerResponse committed(ControllerRequest request) {
+    List<ControllerResponse> responses = new ArrayList<>();
+    core.handleRequest(request, responses::add);
+    commitWithVoter2();
+    assertEquals(ErrorCode.NONE, responses.get(0).error(), responses::toString);
+    return responses.get(0);
+  }
+
+  private void commitWithVoter2() {
+    flush();
+    long end = disk.state().endOffset();
+    core.messageFilter()
+        .handleReplicaRequest(
+            LoneMember.fetch(2, new UUID(2, 0), quorum.epoch(), end, quorum.epoch()),
+            new QuorumMessageFilter.Sender<>(
+                voter2With(new UUID(2, 0)), response -> {}, outdated -> {}, reason -> {}));
+    while (!reads.isEmpty()) {
+      core.handleReadCompleted(reads.remove());
+    }
   }
 
   @Test

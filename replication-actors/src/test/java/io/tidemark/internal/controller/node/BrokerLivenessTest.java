@@ -17,6 +17,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.RevokeLease;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.function.LongSupplier;
 import org.junit.jupiter.api.Test;
@@ -55,10 +56,10 @@ class BrokerLivenessTest {
     assertTrue(broker(1).fenced());
   }
 
-  /** Broker 1 sends heartbeats and asks for its lease. Broker 2's lease adds metadata. */
+  /** Broker 1 sends heartbeats and asks for its lease. Each second adds metadata. */
   private void runWithOffsets(int seconds, LongSupplier offsetOfBroker1) {
     for (int i = 0; i < seconds; i++) {
-      controller.request(new ConfirmSession(2, new UUID(2, 1)));
+      controller.createTopic("topic-" + i, 1, Map.of());
       controller.heartbeat(2);
       controller.request(
           new Heartbeat(
