@@ -25,56 +25,6 @@ class HostChangesTest {
   private static final Path PAGE = ProjectTree.path("docs/reference/akka-changes.md");
   private static final String PREFIX = akka.Done.class.getPackageName() + ".";
 
-  /** Any release of Akka may change these types. Remove entries when you can, but never add one. */
-  private static final String INTERNAL_TYPES =
-      """
-      actor.ActorCell
-      actor.ActorRefWithCell
-      actor.ActorSelectionMessage
-      actor.Deployer
-      actor.RepointableActorRef
-      actor.typed.internal.BehaviorImpl
-      actor.typed.internal.Supervisor
-      cluster.ClusterActorRefProvider
-      cluster.InternalClusterAction
-      cluster.Reachability
-      cluster.sharding.ClusterShardingGuardian
-      cluster.sharding.Shard
-      cluster.sharding.ShardCoordinator.Internal
-      cluster.sharding.ShardCoordinator.RebalanceWorker
-      cluster.sharding.ShardRegion
-      cluster.singleton.ClusterSingletonManager.Internal
-      io.TcpOutgoingConnection
-      persistence.JournalProtocol
-      persistence.NonPersistentRepr
-      persistence.PersistentEnvelope
-      persistence.PersistentImpl
-      persistence.RecoveryPermitter
-      persistence.SnapshotProtocol
-      persistence.journal.NoopWriteEventAdapter
-      projection.RunningProjection
-      projection.RunningProjectionManagement
-      projection.internal.ActorHandlerInit
-      projection.internal.AtLeastOnce
-      projection.internal.AtMostOnce
-      projection.internal.FlowHandlerStrategy
-      projection.internal.GroupedHandlerAdapter
-      projection.internal.GroupedHandlerStrategy
-      projection.internal.HandlerAdapter
-      projection.internal.HandlerStrategy
-      projection.internal.InternalProjectionState
-      projection.internal.ManagementState
-      projection.internal.NoopStatusObserver
-      projection.internal.OffsetSerialization
-      projection.internal.OffsetStrategy
-      projection.internal.ProjectionSettings
-      projection.internal.SingleHandlerStrategy
-      remote.PriorityMessage
-      remote.RemoteActorRefProvider
-      remote.RemoteTransport
-      remote.artery.ArteryTransport
-      """;
-
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -86,13 +36,27 @@ class HostChangesTest {
       })
   void the_reference_page_lists_exactly_the_foreign_settings_that_each_included_file_changes(
       String include) throws IOException {
-    String section = Files.readString(PAGE).split("\n## " + include, -1)[1].split("\n## ", -1)[0];
-    List<String> listed =
-        matches("(?m)^\\| ([^|]*)", section).flatMap(cell -> matches("`([^`]+)`", cell)).toList();
-
-    assertThat(listed)
+    assertThat(listedUnder(include))
         .containsExactlyInAnyOrderElementsOf(
             foreignSettings(ProjectTree.publishedFiles(include).get(0)));
+  }
+
+  @Test
+  void each_listed_setting_and_internal_type_names_a_test_that_exists() throws IOException {
+    assumeTrue(!PREFIX.contains("apache"), "The generated edition leaves some tests out");
+    List<Path> tests = ProjectTree.allFiles("Test.java");
+
+    for (String row : matches("(?m)^(\\| `.*)", Files.readString(PAGE)).toList()) {
+      List<String> named = matches("`(\\w+Test\\.\\w+)`", row).toList();
+      assertThat(named).as(row).isNotEmpty();
+      for (String name : named) {
+        String[] classAndMethod = name.split("\\.", -1);
+        assertThat(tests)
+            .filteredOn(it -> it.endsWith(classAndMethod[0] + ".java"))
+            .as(name)
+            .anyMatch(it -> ProjectTree.read(it).contains(" " + classAndMethod[1] + "("));
+      }
+    }
   }
 
   @Test
@@ -107,6 +71,7 @@ class HostChangesTest {
                     || path.startsWith("akka.actor.serialization-bindings.\"io.tidemark."));
   }
 
+  /** Any release of Akka may change these types. Remove entries when you can, but never add one. */
   @Test
   @Tag("long")
   void published_code_uses_exactly_the_listed_internal_types_of_the_actor_toolkit()
@@ -127,13 +92,19 @@ class HostChangesTest {
       // Report the outermost type that is internal.
       for (var type = Pattern.compile("\\.[A-Z]\\w*").matcher(name); type.find(); ) {
         if (isInternal(PREFIX + name.substring(0, type.end()))) {
-          internal.add(name.substring(0, type.end()));
+          internal.add(PREFIX + name.substring(0, type.end()));
           break;
         }
       }
     }
 
-    assertThat(internal).containsExactlyInAnyOrderElementsOf(INTERNAL_TYPES.lines().toList());
+    assertThat(internal).containsExactlyInAnyOrderElementsOf(listedUnder("Akka's internal"));
+  }
+
+  /** Returns the names in the first column of the table whose heading begins with this text. */
+  private static List<String> listedUnder(String heading) throws IOException {
+    String section = Files.readString(PAGE).split("\n## " + heading, -1)[1].split("\n## ", -1)[0];
+    return matches("(?m)^\\| ([^|]*)", section).flatMap(it -> matches("`([^`]+)`", it)).toList();
   }
 
   /** Scala compiles a package-private type to a public class, so only its reflection can tell. */

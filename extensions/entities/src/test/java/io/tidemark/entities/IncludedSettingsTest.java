@@ -17,9 +17,11 @@ import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.SingletonActor;
 import akka.dispatch.Envelope;
+import akka.persistence.Persistence;
 import akka.persistence.journal.WriteEventAdapter;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.entities.internal.failover.EntityMailbox;
 import io.tidemark.entities.internal.failover.ReplicatorMessageQueue;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
@@ -110,6 +112,7 @@ class IncludedSettingsTest {
 
       assertEquals(2, starts.get());
       assertOnlyCoordinatorsRetrySoon(node.classicSystem());
+      assertJournalWaitsForTheLease(node.classicSystem());
     }
   }
 
@@ -159,6 +162,12 @@ class IncludedSettingsTest {
       assertEquals(
           List.of(1, "a", "b", "c", "d"), Notebook.of(kit.node(1), "last", "", "").recovered());
     }
+  }
+
+  private static void assertJournalWaitsForTheLease(akka.actor.ActorSystem system) {
+    ActorRef journal = Persistence.get(system).journalFor("", ConfigFactory.empty());
+    ActorCell cell = (ActorCell) ((ActorRefWithCell) journal).underlying();
+    assertEquals(EntityMailbox.LeaseCheckingQueue.class, cell.mailbox().messageQueue().getClass());
   }
 
   private static void assertOnlyCoordinatorsRetrySoon(akka.actor.ActorSystem system) {

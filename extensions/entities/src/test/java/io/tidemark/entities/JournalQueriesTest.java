@@ -29,6 +29,7 @@ import akka.projection.javadsl.SourceProvider;
 import akka.projection.jdbc.JdbcSession;
 import akka.projection.jdbc.javadsl.JdbcHandler;
 import akka.projection.jdbc.javadsl.JdbcProjection;
+import akka.serialization.SerializationExtension;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ProducerRecord;
@@ -106,8 +107,10 @@ class JournalQueriesTest {
     assertEquals(4, left.size());
     for (EventEnvelope it : found) {
       left.remove(it.event());
-      var serializer = new JournalOffsetSerializer();
-      Offset stored = (Offset) serializer.fromBinary(serializer.toBinary(it.offset()), "1");
+      var serialization = SerializationExtension.get(SharedNode.system);
+      byte[] bytes = serialization.serialize(it.offset()).get();
+      int serializerId = serialization.findSerializerFor(it.offset()).identifier();
+      Offset stored = (Offset) serialization.deserialize(bytes, serializerId, "1").get();
       assertEquals(
           left.stream().map(Object::toString).sorted().toList(),
           events(queries.currentEventsByTag("j09", stored)).stream()

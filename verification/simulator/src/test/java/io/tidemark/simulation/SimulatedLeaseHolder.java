@@ -4,6 +4,7 @@ import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.NO_TAKEOVER_DURING_LEASE;
 
 import io.tidemark.cluster.internal.join.ClusterJoinCore;
+import io.tidemark.entities.internal.lease.ClusterMembershipView;
 import io.tidemark.entities.internal.lease.EndedSessions;
 import io.tidemark.entities.internal.lease.FailoverCore;
 import io.tidemark.entities.internal.lease.FailoverEffect;
@@ -17,6 +18,7 @@ import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the real {@link FailoverCore} on a simulated node. A node may run sharded entities while it
@@ -42,6 +44,10 @@ public final class SimulatedLeaseHolder {
   private final FailoverCore core;
   private final ClusterJoinCore join;
   private MetadataImage metadata = MetadataImage.EMPTY;
+  private @Nullable ClusterMembershipView lastView;
+
+  /** Until this time the core rests, as on a real node, unless something changes. */
+  private long nextCoreTickNanos;
 
   SimulatedLeaseHolder(SimulatedBroker broker) {
     this.broker = broker;
@@ -72,14 +78,21 @@ public final class SimulatedLeaseHolder {
 
   private void tick() {
     if (!sim.faults.isHealed()) {
-      execute(
-          member.gossip()
-              ? core.handleQuarantine()
-              : core.handleTimePassed(member.view(), node.clock()));
+      if (member.gossip()) {
+        execute(core.handleQuarantine());
+      } else if (node.clock() + TICK > nextCoreTickNanos || !member.view().equals(lastView)) {
+        tickCore();
+      }
       join.decide(metadata, member.joinView(), Set.of(), node.clock()).forEach(this::execute);
     }
     check();
     node.after(TICK, Kind.TIMER, "lease tick", this::tick);
+  }
+
+  private void tickCore() {
+    lastView = member.view();
+    execute(core.handleTimePassed(lastView, node.clock()));
+    nextCoreTickNanos = core.nextTickNanos(lastView, node.clock());
   }
 
   private void execute(ClusterJoinCore.Effect effect) {
@@ -96,6 +109,7 @@ public final class SimulatedLeaseHolder {
 
   void imageChanged(MetadataImage image) {
     metadata = image;
+    nextCoreTickNanos = 0;
     execute(core.applyMetadata(image.nextOffset(), image.brokers().values(), node.clock()));
     check();
   }
@@ -128,6 +142,7 @@ public final class SimulatedLeaseHolder {
         new ConfirmSession(node.id, confirm.incarnation()),
         response -> {
           long before = lease.expiryNanos();
+          nextCoreTickNanos = 0;
           core.handleRenewalResponse(confirm.requestId(), response, node.clock());
           if (wasRevoked && lease.expiryNanos() > before) {
             throw new InvariantViolation(

@@ -19,6 +19,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.Cluster;
+import akka.cluster.MemberStatus;
 import akka.cluster.ddata.DurableStore;
 import akka.cluster.sharding.typed.ClusterShardingSettings;
 import akka.cluster.sharding.typed.ShardingEnvelope;
@@ -35,8 +36,13 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.Config;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.serialization.Serializer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -304,6 +310,43 @@ class EmbeddedNodeTest {
     var system = start(node(0, ports.subList(1, 2), directory) + member(ports.get(1), older) + own);
 
     assertPersists(system);
+  }
+
+  @Test
+  void a_record_of_a_million_bytes_is_accepted() {
+    ActorSystem<Void> system = start(singleNode());
+    Cluster.get(system).join(system.address());
+    TidemarkClient client = Tidemark.get(system).client();
+    result(client.createTopic("orders", 1, 1, Map.of()));
+    Producer<String, String> producer =
+        Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()));
+
+    var record = new ProducerRecord<>("orders", "key", "x".repeat(1_000_000));
+
+    assertThat(result(producer.send(record)).offset()).isZero();
+  }
+
+  /** Until the crashed member is removed, no other member starts the shard coordinator. */
+  @Test
+  void a_node_becomes_ready_after_a_crash_of_the_member_that_should_coordinate_its_replicas() {
+    // The resolver keeps the half with the lowest address.
+    List<Integer> ports = FreePorts.find(2).stream().sorted().toList();
+    String own =
+        """
+        akka.cluster.split-brain-resolver { stable-after = 1 s, down-all-when-unstable = off }
+        akka.coordinated-shutdown.run-by-actor-system-terminate = off
+        """;
+    String settings = node(0, ports.subList(0, 1), directory) + own;
+    int older = ports.get(1);
+    var crashing = start(settings + member(older, older) + "tidemark.auto-start = off");
+    ActorSystem<Void> system = start(settings + member(ports.get(0), older));
+    await()
+        .atMost(Duration.ofSeconds(90))
+        .until(() -> Cluster.get(system).selfMember().status().equals(MemberStatus.up()));
+
+    crashing.terminate();
+
+    result(Tidemark.get(system).whenReady());
   }
 
   /** The coordinator keeps the crashed node's shard region for as long as that node is a member. */

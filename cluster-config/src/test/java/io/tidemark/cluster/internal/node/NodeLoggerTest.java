@@ -1,6 +1,8 @@
 package io.tidemark.cluster.internal.node;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 
 import akka.actor.ActorSystem;
 import akka.actor.CoordinatedShutdown;
@@ -26,7 +28,7 @@ class NodeLoggerTest {
       ActorTestKit.create(
           ConfigFactory.parseString(
               """
-              akka { loggers = [io.tidemark.cluster.internal.node.NodeLogger], use-slf4j = off }
+              include required(classpath("tidemark-logging.conf"))
               akka.coordinated-shutdown.terminate-actor-system = off
               akka.coordinated-shutdown.run-by-actor-system-terminate = off
               """));
@@ -79,6 +81,21 @@ class NodeLoggerTest {
     log.warning("another warning");
 
     awaitLines("Dropping Handshake Request from [a]", "another warning");
+  }
+
+  @Test
+  void akka_prepares_no_message_for_a_level_that_the_logging_backend_has_disabled() {
+    system.eventStream().setLogLevel(Logging.DebugLevel());
+
+    assertFalse(log.isInfoEnabled());
+  }
+
+  @Test
+  void no_actor_logs_dead_letters() {
+    Duration timeout = Duration.ofSeconds(30);
+
+    assertThat(system.actorSelection("/system/deadLetterListener").resolveOne(timeout))
+        .failsWithin(timeout);
   }
 
   @Test

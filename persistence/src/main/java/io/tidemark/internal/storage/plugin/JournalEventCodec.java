@@ -3,8 +3,8 @@ package io.tidemark.internal.storage.plugin;
 import akka.actor.ActorRef;
 import akka.actor.ExtendedActorSystem;
 import akka.persistence.AtomicWrite;
-import akka.persistence.PersistentImpl;
 import akka.persistence.PersistentRepr;
+import akka.persistence.PersistentRepr$;
 import akka.persistence.journal.Tagged;
 import akka.serialization.ByteBufferSerializer;
 import akka.serialization.Serialization;
@@ -23,7 +23,6 @@ import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
@@ -151,16 +150,16 @@ final class JournalEventCodec {
   }
 
   PersistentRepr decode(String persistenceId, StoredEntry entry) throws NotSerializableException {
-    return new PersistentImpl(
-        deserializeEvent(entry),
-        entry.sequenceNr(),
-        persistenceId,
-        entry.eventManifest(),
-        false,
-        ActorRef.noSender(),
-        entry.writerUuid(),
-        entry.timestamp(),
-        Option.empty());
+    return PersistentRepr$.MODULE$
+        .apply(
+            deserializeEvent(entry),
+            entry.sequenceNr(),
+            persistenceId,
+            entry.eventManifest(),
+            false,
+            ActorRef.noSender(),
+            entry.writerUuid())
+        .withTimestamp(entry.timestamp());
   }
 
   private Object deserializeEvent(StoredEntry entry) throws NotSerializableException {

@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.failover;
 
 import static io.tidemark.entities.internal.failover.EntityLeaseGate.hostPort;
+import static io.tidemark.internal.time.Deadlines.NEVER;
 
 import akka.actor.AbstractActorWithTimers;
 import akka.actor.ActorRef;
@@ -10,6 +11,7 @@ import akka.actor.typed.javadsl.Adapter;
 import akka.cluster.Cluster;
 import akka.cluster.ClusterEvent;
 import akka.cluster.ClusterEvent.MemberEvent;
+import akka.cluster.ClusterEvent.ReachabilityEvent;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.cluster.UniqueAddress;
@@ -57,8 +59,6 @@ import scala.Option;
  * time to the entities' mailboxes through {@link EntityLeaseGate}.
  */
 final class FailoverActor extends AbstractActorWithTimers {
-  private static final Duration TICK_INTERVAL = Duration.ofMillis(50);
-
   /**
    * The time by which the stable period of {@link KeepMajorityFallback} exceeds the failure
    * detector's timeout, to allow for heartbeat intervals, gossip and pauses.
@@ -78,12 +78,16 @@ final class FailoverActor extends AbstractActorWithTimers {
   private final EntityLeaseGate gate = EntityLeaseGate.of(getContext().getSystem());
   private final long clockOriginNanos = System.nanoTime();
   private final MembershipReader membership = new MembershipReader(cluster);
+  private final GossipAccelerator gossip = new GossipAccelerator(cluster);
   private final DowningProviderSwitch providerSwitch;
   private final FailoverCore core;
   private final FailoverDurationTracker durations;
 
   /** The Tidemark node, or null until it has started. */
   private @Nullable Node node;
+
+  /** When the timer fires next, or {@code NEVER} if it is not running. */
+  private long nextTickNanos = NEVER;
 
   FailoverActor() {
     Config config = getContext().getSystem().settings().config();
@@ -116,7 +120,7 @@ final class FailoverActor extends AbstractActorWithTimers {
   }
 
   /**
-   * Starts the periodic tick, and waits for the Tidemark node on another thread, because this actor
+   * Schedules the first tick, and waits for the Tidemark node on another thread, because this actor
    * may have to run the downing provider before the node has started.
    */
   @Override
@@ -126,7 +130,7 @@ final class FailoverActor extends AbstractActorWithTimers {
         .getSystem()
         .eventStream()
         .subscribe(getSelf(), ThisActorSystemQuarantinedEvent.class);
-    getTimers().startTimerWithFixedDelay("tick", new Tick(), TICK_INTERVAL);
+    scheduleTickSoon();
     Executor blocking =
         getContext().getSystem().dispatchers().lookup("tidemark.blocking-dispatcher");
     akka.actor.ActorSystem system = getContext().getSystem();
@@ -160,7 +164,8 @@ final class FailoverActor extends AbstractActorWithTimers {
         .match(MetadataChanged.class, this::onMetadataChanged)
         .match(MemberEvent.class, this::onMemberChanged)
         .match(RenewalResponded.class, this::onRenewalResponded)
-        .match(Tick.class, tick -> onTick())
+        .match(ReachabilityEvent.class, event -> scheduleTickSoon())
+        .match(Tick.class, tick -> onTimerFired())
         .match(ThisActorSystemQuarantinedEvent.class, this::onQuarantined)
         .match(akka.actor.Status.Failure.class, this::onNodeStartFailed)
         .build();
@@ -170,7 +175,8 @@ final class FailoverActor extends AbstractActorWithTimers {
     node = started.node();
     ActorRef self = getSelf();
     node.addObserver(metadata -> self.tell(new MetadataChanged(metadata), ActorRef.noSender()));
-    cluster.subscribe(self, ClusterEvent.initialStateAsEvents(), MemberEvent.class);
+    cluster.subscribe(
+        self, ClusterEvent.initialStateAsEvents(), MemberEvent.class, ReachabilityEvent.class);
   }
 
   /**
@@ -196,6 +202,7 @@ final class FailoverActor extends AbstractActorWithTimers {
    * downed and removed.
    */
   private void onMemberChanged(MemberEvent event) {
+    scheduleTickSoon();
     long uid = event.member().uniqueAddress().longUid();
     MemberStatus status = event.member().status();
     if (status == MemberStatus.leaving() || status == MemberStatus.exiting()) {
@@ -210,6 +217,28 @@ final class FailoverActor extends AbstractActorWithTimers {
         // KeepMajorityFallback could resume entities that have moved.
         quarantine(event.member().uniqueAddress());
       }
+    }
+  }
+
+  private void onTimerFired() {
+    nextTickNanos = NEVER;
+    onTick();
+  }
+
+  /**
+   * Ends a rest with a tick after the short interval. A tick at once could be too early after a
+   * cluster event, because Akka may update its own view of the membership only afterwards.
+   */
+  private void scheduleTickSoon() {
+    scheduleTick(nowNanos() + FailoverCore.TICK_NANOS);
+  }
+
+  /** Starts the timer, unless an earlier tick is already scheduled. */
+  private void scheduleTick(long deadlineNanos) {
+    if (deadlineNanos < nextTickNanos) {
+      nextTickNanos = deadlineNanos;
+      Duration delay = Duration.ofNanos(Math.max(0, deadlineNanos - nowNanos()));
+      getTimers().startSingleTimer("tick", new Tick(), delay);
     }
   }
 
@@ -233,6 +262,10 @@ final class FailoverActor extends AbstractActorWithTimers {
     durations
         .drainCompleted()
         .forEach(it -> FailoverReporter.report(it, FailoverHistory.of(startedNode().system())));
+    scheduleTick(core.nextTickNanos(view, nowNanos()));
+    if (gossip.accelerateIfChanging(nowNanos())) {
+      scheduleTickSoon();
+    }
   }
 
   /**

@@ -1,8 +1,8 @@
 package io.tidemark.entities.internal.journal;
 
 import akka.actor.ActorRef;
-import akka.persistence.PersistentImpl;
 import akka.persistence.PersistentRepr;
+import akka.persistence.PersistentRepr$;
 import akka.persistence.journal.EventAdapter;
 import akka.persistence.journal.EventAdapters;
 import akka.persistence.journal.IdentityEventAdapter$;
@@ -58,20 +58,22 @@ record PersistentEventConverter(PayloadSerialization payloads, EventAdapters ada
         .thenApply(
             event -> {
               PersistentRepr repr =
-                  new PersistentImpl(
-                      event,
-                      stored.sequenceNr(),
-                      persistenceId,
-                      stored.adapterManifest(),
-                      false,
-                      ActorRef.noSender(),
-                      stored.writer(),
-                      stored.timestamp(),
-                      metadata);
+                  PersistentRepr$.MODULE$
+                      .apply(
+                          event,
+                          stored.sequenceNr(),
+                          persistenceId,
+                          stored.adapterManifest(),
+                          false,
+                          ActorRef.noSender(),
+                          stored.writer())
+                      .withTimestamp(stored.timestamp());
+              PersistentRepr complete =
+                  metadata.isDefined() ? repr.withMetadata(metadata.get()) : repr;
               var adapted =
                   adapters.get(event.getClass()).fromJournal(event, stored.adapterManifest());
               return CollectionConverters.asJava(adapted.events()).stream()
-                  .map(repr::withPayload)
+                  .map(complete::withPayload)
                   .toList();
             });
   }

@@ -42,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * lack fast failover (see {@link DowningRuleSelector}).
  */
 public final class FailoverCore {
+  /** The interval between ticks, unless the node can rest (see {@link #nextTickNanos}). */
+  public static final long TICK_NANOS = MILLISECONDS.toNanos(50);
+
   private static final long REVOKE_BACKOFF_NANOS = MILLISECONDS.toNanos(200);
 
   /** For how many session timeouts a member counts as starting after it has joined. */
@@ -233,8 +236,8 @@ public final class FailoverCore {
 
   /**
    * Renews this node's lease when that is due, and decides whether to revoke other members' leases,
-   * to down them, or to shut this node down. Call it about every 50 ms and after each metadata
-   * change.
+   * to down them, or to shut this node down. Call it at {@link #nextTickNanos}, and after each
+   * change of the metadata or the membership and each response to a renewal.
    */
   public List<FailoverEffect> handleTimePassed(ClusterMembershipView cluster, long nowNanos) {
     List<FailoverEffect> effects = new ArrayList<>();
@@ -278,6 +281,25 @@ public final class FailoverCore {
     reportedBrokenLinks.retainAll(memberUids);
     incarnations.keySet().removeIf(it -> !memberUids.contains(it) && !brokers.containsKey(it));
     return effects;
+  }
+
+  /**
+   * Returns when {@link #handleTimePassed} must be called again. While this node's lease lasts
+   * beyond its next renewal and all other members are healthy, nothing but that renewal depends on
+   * the time, so the node can rest until then.
+   */
+  public long nextTickNanos(ClusterMembershipView cluster, long nowNanos) {
+    long renewalNanos = lease.nextRenewalNanos();
+    boolean mayRest =
+        downingRule() == DowningRule.QUORUM
+            && !fallback.mustPauseEntities()
+            && lease.isValid(renewalNanos)
+            && cluster.others().stream().allMatch(this::isHealthy);
+    return mayRest ? renewalNanos : nowNanos + TICK_NANOS;
+  }
+
+  private boolean isHealthy(OtherMember member) {
+    return member.reachable() && brokerMatches(member, it -> !it.fenced() && !it.revoked());
   }
 
   /**

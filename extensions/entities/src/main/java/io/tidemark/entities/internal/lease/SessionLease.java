@@ -63,6 +63,10 @@ public final class SessionLease {
     return OptionalLong.of(lastRequestId);
   }
 
+  long nextRenewalNanos() {
+    return nextRenewalNanos;
+  }
+
   /** Extends the lease if the controller has confirmed the renewal, and otherwise retries soon. */
   public void handleRenewalResponse(long requestId, ControllerResponse response, long nowNanos) {
     for (RenewalRequest renewal : pendingRenewals) {

@@ -40,10 +40,21 @@ import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
 class FastFailoverTest {
+  /** Akka's own timers never fire, so a failover that waited for one of them would never end. */
+  private static final String WITHOUT_AKKAS_TIMERS =
+      """
+      akka.cluster { gossip-interval = 1 h, leader-actions-interval = 1 h }
+      akka.cluster.split-brain-resolver.stable-after = 1 h
+      akka.cluster.singleton.min-number-of-hand-over-retries = 4000
+      """;
+
   @Test
   void entities_of_a_dead_or_isolated_node_move_to_exactly_one_other_node() {
     try (TidemarkTestKit kit =
-        TidemarkTestKit.threeNodes().withNetworkFaults().withSettings(SETTINGS).start()) {
+        TidemarkTestKit.threeNodes()
+            .withNetworkFaults()
+            .withSettings(SETTINGS + WITHOUT_AKKAS_TIMERS)
+            .start()) {
       IntStream.rangeClosed(1, 3).forEach(id -> startOn(kit.node(id)));
       awaitRegions(kit.node(1));
       Set<Long> hosts = new HashSet<>();

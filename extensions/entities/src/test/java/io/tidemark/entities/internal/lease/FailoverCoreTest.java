@@ -130,6 +130,33 @@ class FailoverCoreTest {
   }
 
   @Test
+  void a_node_with_a_lease_and_healthy_members_rests_until_its_next_renewal() {
+    change(0, broker(1), broker(2));
+    advanceTo(0, OTHER);
+
+    assertEquals(400 * MS, core.nextTickNanos(cluster(OTHER), 0));
+  }
+
+  @Test
+  void a_node_does_not_rest_while_a_member_is_unreachable_unregistered_or_fenced() {
+    change(0, broker(1), reportedDead(broker(2)), broker(3));
+    advanceTo(0, member(3));
+
+    for (OtherMember member : List.of(UNREACHABLE, member(4), OTHER)) {
+      assertEquals(50 * MS, core.nextTickNanos(cluster(member), 0), member::toString);
+    }
+  }
+
+  @Test
+  void a_node_does_not_rest_if_its_lease_would_expire_meanwhile() {
+    change(0, broker(1), broker(2));
+    advanceTo(0, OTHER);
+    core.handleTimePassed(cluster(OTHER), 1_600 * MS);
+
+    assertEquals(1_650 * MS, core.nextTickNanos(cluster(OTHER), 1_600 * MS));
+  }
+
+  @Test
   void fenced_members_and_unregistered_incarnations_are_not_ready_for_shards() {
     change(0, broker(2), reportedDead(broker(3)).asRevoked(), broker(4));
     OtherMember fenced = member(3);

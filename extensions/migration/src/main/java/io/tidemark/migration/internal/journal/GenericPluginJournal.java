@@ -1,8 +1,8 @@
 package io.tidemark.migration.internal.journal;
 
 import akka.actor.ActorRef;
-import akka.persistence.PersistentImpl;
 import akka.persistence.PersistentRepr;
+import akka.persistence.PersistentRepr$;
 import akka.persistence.SelectedSnapshot;
 import akka.persistence.SnapshotMetadata;
 import akka.persistence.journal.Tagged;
@@ -197,17 +197,19 @@ public final class GenericPluginJournal implements StoredJournal {
     for (EntityEvent entityEvent : events) {
       StoredEvent stored = entityEvent.event();
       Object event = payloads.deserialize(entityEvent.persistenceId(), stored.payload());
-      plugins.write(
-          new PersistentImpl(
-              stored.tags().isEmpty() ? event : new Tagged(event, Set.copyOf(stored.tags())),
-              stored.sequenceNr(),
-              entityEvent.persistenceId(),
-              stored.adapterManifest(),
-              /* deleted= */ false,
-              ActorRef.noSender(),
-              stored.writer(),
-              stored.timestamp(),
-              payloads.deserializeMetadata(entityEvent.persistenceId(), stored.metadata())));
+      PersistentRepr repr =
+          PersistentRepr$.MODULE$
+              .apply(
+                  stored.tags().isEmpty() ? event : new Tagged(event, Set.copyOf(stored.tags())),
+                  stored.sequenceNr(),
+                  entityEvent.persistenceId(),
+                  stored.adapterManifest(),
+                  /* deleted= */ false,
+                  ActorRef.noSender(),
+                  stored.writer())
+              .withTimestamp(stored.timestamp());
+      var metadata = payloads.deserializeMetadata(entityEvent.persistenceId(), stored.metadata());
+      plugins.write(metadata.isDefined() ? repr.withMetadata(metadata.get()) : repr);
     }
   }
 

@@ -9,7 +9,7 @@ import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
-import akka.cluster.ClusterActorRefProvider;
+import akka.cluster.Cluster$;
 import akka.io.Dns;
 import akka.io.dns.AAAARecord;
 import akka.io.dns.ARecord;
@@ -149,7 +149,7 @@ public final class ArteryConnectionMonitor {
         artery.association(peer).associationState().uniqueRemoteAddress();
     long uid = process.isEmpty() ? StaleConnectionDetector.UNKNOWN_PROCESS : process.get().uid();
     boolean isReachable =
-        system.provider() instanceof ClusterActorRefProvider
+        system.hasExtension(Cluster$.MODULE$)
             && ArteryControlStream.isReachableMember(context.getSystem(), peer);
     StaleConnectionDetector<OutgoingConnection> detector =
         detectors.computeIfAbsent(peer, it -> new StaleConnectionDetector<>());
