@@ -95,17 +95,21 @@ public final class BudgetCommand implements Callable<Integer> {
               .collect(Collectors.joining("\n", "", "\n" + StoredDataExtension.SETTINGS)));
     }
 
-    /**
-     * Makes the counts reproducible. The optimizing JIT compiler would remove allocations at
-     * unpredictable times, and the number of cores determines the size of thread pools.
-     */
     @Override
     public List<String> of(NodeProcesses nodes, int id) {
-      return List.of(
-          FaultInjectionAgent.jvmOption(nodes.directoryOf(id)),
-          "-XX:TieredStopAtLevel=1",
-          "-XX:ActiveProcessorCount=2");
+      return jvmOptions(nodes, id);
     }
+  }
+
+  /**
+   * Makes the counts reproducible. The optimizing JIT compiler would remove allocations at
+   * unpredictable times, and the number of cores determines the size of thread pools.
+   */
+  private static List<String> jvmOptions(NodeProcesses nodes, int id) {
+    return List.of(
+        FaultInjectionAgent.jvmOption(nodes.directoryOf(id)),
+        "-XX:TieredStopAtLevel=1",
+        "-XX:ActiveProcessorCount=2");
   }
 
   private RunResults measure(BenchCluster bench) throws Exception {
@@ -118,7 +122,9 @@ public final class BudgetCommand implements Callable<Integer> {
     }
     if (names.contains(IDLE)) {
       bench.createTopic(IDLE, IDLE_PARTITIONS);
-      rest(bench, SETTLE_SECONDS);
+      // This takes so long that the first cluster settles meanwhile.
+      bench.runBesideWithFastFailover(
+          cluster, BudgetCommand::jvmOptions, it -> measureWithFastFailover(it, figures));
       bench.progress().printMessage("idle for " + idleSeconds + " s");
       Reading idle = meter.measure(() -> rest(bench, idleSeconds));
       for (CostMetric count : CostMetric.USUAL) {
@@ -129,6 +135,18 @@ public final class BudgetCommand implements Callable<Integer> {
     if (names.contains(SIZE)) {
       StoredSizeCosts costs = new StoredSizeCosts(bench, meter);
       compareSizes(budget, costs.measureAt(1), costs.measureAt(4), figures);
+    }
+    return figures;
+  }
+
+  /** Counts an idle minute of nodes that renew their leases, but have no partitions. */
+  private RunResults measureWithFastFailover(BenchCluster bench, RunResults figures)
+      throws Exception {
+    bench.progress().printMessage("idle with fast failover");
+    rest(bench, SETTLE_SECONDS / 2);
+    Reading idle = new CostMeter(bench).measure(() -> rest(bench, SETTLE_SECONDS / 2));
+    for (CostMetric count : List.of(CostMetric.MESSAGES, CostMetric.FLUSHES, CostMetric.WAKE_UPS)) {
+      add(budget, figures, "idleFailover", count, 60 * idle.perSecond(count));
     }
     return figures;
   }

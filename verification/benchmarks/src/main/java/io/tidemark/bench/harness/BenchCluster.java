@@ -110,6 +110,18 @@ public final class BenchCluster {
         benchmark);
   }
 
+  /** Runs a benchmark on a second cluster, whose nodes have the three includes of the README. */
+  public RunResults runBesideWithFastFailover(
+      ClusterOptions options, NodeOptions settings, Benchmark benchmark) throws Exception {
+    BenchCluster second = new BenchCluster(options, options.security(), settings, progress);
+    second.nodes.withSettings(
+        """
+        include required(classpath("tidemark-journal.conf"))
+        include required(classpath("entity-failover.conf"))
+        """);
+    return run(second, progress, benchmark);
+  }
+
   private static RunResults run(BenchCluster bench, ProgressBar progress, Benchmark benchmark)
       throws Exception {
     Runtime.getRuntime().addShutdownHook(bench.cleaner);

@@ -146,9 +146,6 @@ public final class EntityFailoverCommand implements Callable<Integer> {
       all.add("-Dakka.cluster.failure-detector.acceptable-heartbeat-pause=3s");
     } else {
       all.add("-Dconfig.resource=accounts.conf");
-      // The settings of "tidemark node" would replace these two of entity-failover.conf.
-      all.add("-Dakka.cluster.gossip-interval=100ms");
-      all.add("-Dakka.cluster.leader-actions-interval=100ms");
     }
     return all;
   }

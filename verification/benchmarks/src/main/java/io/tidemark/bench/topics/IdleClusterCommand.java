@@ -1,5 +1,6 @@
 package io.tidemark.bench.topics;
 
+import io.tidemark.bench.budget.SequentialCommandWorkload;
 import io.tidemark.bench.harness.BenchCluster;
 import io.tidemark.bench.harness.BenchmarkRunner;
 import io.tidemark.bench.harness.ClusterOptions;
@@ -37,8 +38,13 @@ public final class IdleClusterCommand implements Callable<Integer> {
   private static final int MAX_PARTITIONS = 5_000;
   private static final double MINUTE = 60;
   private static final double MIB = 1 << 20;
-  private static final int PAIRS = 5;
+  private static final int WINDOWS = 5;
   private static final List<String> JVM = List.of("-XX:-UseDynamicNumberOfCompilerThreads");
+
+  /** In the comparison, Tidemark's nodes host one state machine type, as in the README. */
+  private static final List<String> JVM_WITH_STATE_MACHINE =
+      List.of(
+          JVM.get(0), "-Dakka.extensions.0=" + SequentialCommandWorkload.OnNode.class.getName());
 
   @Mixin private ClusterOptions cluster;
   @Mixin private DurationOptions time;
@@ -53,7 +59,8 @@ public final class IdleClusterCommand implements Callable<Integer> {
   @Option(
       names = "--against-plain",
       description =
-          "Compares five times with a cluster without Tidemark, not counting compilers. It needs Linux.")
+          "Compares nodes with and without fast failover five times with a cluster without Tidemark,"
+              + " not counting compilers. It needs Linux.")
   private boolean againstPlain;
 
   @Override
@@ -65,7 +72,8 @@ public final class IdleClusterCommand implements Callable<Integer> {
     parameters.put("partitions", partitions);
     time.addTo(parameters);
     cluster.addTo(parameters);
-    return BenchmarkRunner.execute(cluster, parameters, JVM, this::measure);
+    return BenchmarkRunner.execute(
+        cluster, parameters, againstPlain ? JVM_WITH_STATE_MACHINE : JVM, this::measure);
   }
 
   private RunResults measure(BenchCluster bench) throws Exception {
@@ -73,27 +81,46 @@ public final class IdleClusterCommand implements Callable<Integer> {
     return againstPlain ? compare(bench) : measureIdle(bench, time, new RunResults());
   }
 
-  /** Runs both clusters at the same time, so that changes in the host's speed affect both. */
+  /** Runs all three clusters at the same time, so that changes in the host's speed affect each. */
   private RunResults compare(BenchCluster bench) throws Exception {
     List<String> jvm = Stream.concat(JVM.stream(), cluster.nodeOptions().stream()).toList();
+    return bench.runBesideWithFastFailover(
+        cluster,
+        (nodes, id) -> JVM_WITH_STATE_MACHINE,
+        failover -> {
+          failover.createTopic(TOPIC, partitions);
+          try (NodeProcesses plain =
+              PlainAkkaNode.start(bench.nodes().directoryOf(1).resolveSibling("plain"), jvm)) {
+            return compare(bench, failover, plain);
+          }
+        });
+  }
+
+  private RunResults compare(BenchCluster bench, BenchCluster failover, NodeProcesses plain)
+      throws Exception {
     RunResults figures = new RunResults();
-    double[] ratios = new double[PAIRS];
-    try (NodeProcesses plain =
-        PlainAkkaNode.start(bench.nodes().directoryOf(1).resolveSibling("plain"), jvm)) {
-      bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
-      for (int pair = 1; pair <= PAIRS; pair++) {
-        double ours = secondsOf(bench.nodes());
-        double theirs = secondsOf(plain);
-        bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.seconds()));
-        ours = (secondsOf(bench.nodes()) - ours) * MINUTE / time.seconds();
-        theirs = (secondsOf(plain) - theirs) * MINUTE / time.seconds();
-        ratios[pair - 1] = ours / theirs;
-        figures
-            .add("tidemark" + pair, "CPU seconds a minute of a node, pair " + pair, ours, 2)
-            .add("plain" + pair, "the same without Tidemark", theirs, 2);
-      }
+    double[] ratios = new double[WINDOWS];
+    double[] failoverRatios = new double[WINDOWS];
+    bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
+    for (int window = 1; window <= WINDOWS; window++) {
+      double ours = secondsOf(bench.nodes());
+      double withFailover = secondsOf(failover.nodes());
+      double theirs = secondsOf(plain);
+      failover.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.seconds()));
+      ours = (secondsOf(bench.nodes()) - ours) * MINUTE / time.seconds();
+      withFailover = (secondsOf(failover.nodes()) - withFailover) * MINUTE / time.seconds();
+      theirs = (secondsOf(plain) - theirs) * MINUTE / time.seconds();
+      ratios[window - 1] = ours / theirs;
+      failoverRatios[window - 1] = withFailover / theirs;
+      figures
+          .add("tidemark" + window, "CPU seconds a minute of a node, window " + window, ours, 2)
+          .add("fastFailover" + window, "the same with fast failover", withFailover, 2)
+          .add("plain" + window, "the same without Tidemark", theirs, 2);
     }
-    return figures.add("ratio", "median ratio", MeasurementWindow.median(ratios), 2);
+    double failoverRatio = MeasurementWindow.median(failoverRatios);
+    return figures
+        .add("ratio", "median ratio to plain Akka", MeasurementWindow.median(ratios), 2)
+        .add("fastFailoverRatio", "the same with fast failover", failoverRatio, 2);
   }
 
   private static double secondsOf(NodeProcesses nodes) throws IOException {

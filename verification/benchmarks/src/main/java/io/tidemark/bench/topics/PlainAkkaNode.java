@@ -1,8 +1,12 @@
 package io.tidemark.bench.topics;
 
 import akka.actor.Address;
+import akka.actor.Props;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.sharding.ClusterSharding;
+import akka.cluster.sharding.ClusterShardingSettings;
+import akka.cluster.sharding.ShardRegion;
 import akka.cluster.typed.Cluster;
 import akka.cluster.typed.JoinSeedNodes;
 import com.typesafe.config.ConfigFactory;
@@ -13,13 +17,14 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Runs an Akka Cluster member with default settings and without Tidemark, as the baseline against
- * which {@code bench idle --against-plain} compares an idle node's CPU time.
+ * Runs an Akka Cluster member with one sharded entity type and without Tidemark, as the baseline
+ * against which {@code bench idle --against-plain} compares an idle node's CPU time.
  */
 public final class PlainAkkaNode {
   private static final String SETTINGS =
       """
       akka.actor.provider = cluster
+      akka.cluster.downing-provider-class = "akka.cluster.sbr.SplitBrainResolverProvider"
       akka.remote.artery.canonical { hostname = "127.0.0.1", port = %s }
       akka.remote.artery.bind.bind-timeout = 30 s
       """;
@@ -48,6 +53,17 @@ public final class PlainAkkaNode {
         new Address(
             system.address().protocol(), system.name(), "127.0.0.1", Integer.parseInt(args[1]));
     Cluster.get(system).manager().tell(new JoinSeedNodes(List.of(first)));
+    ClusterSharding.get(system)
+        .start(
+            "idle",
+            Props.empty(),
+            ClusterShardingSettings.create(system.classicSystem()),
+            new ShardRegion.HashCodeMessageExtractor(/* maxNumberOfShards= */ 1) {
+              @Override
+              public String entityId(Object message) {
+                return message.toString();
+              }
+            });
     System.in.readAllBytes();
     Runtime.getRuntime().halt(0);
   }
