@@ -338,7 +338,12 @@ class EmbeddedNodeTest {
         """;
     String settings = node(0, ports.subList(0, 1), directory) + own;
     int older = ports.get(1);
-    var crashing = start(settings + member(older, older) + "tidemark.auto-start = off");
+    String oldestWithTheReplicasRole =
+        """
+        akka.cluster.roles = [tidemark-internal]
+        akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
+        """;
+    var crashing = start(member(older, older) + own + oldestWithTheReplicasRole);
     ActorSystem<Void> system = start(settings + member(ports.get(0), older));
     await()
         .atMost(Duration.ofSeconds(90))
