@@ -61,6 +61,7 @@ class ArchitectureTest {
           "internal.retry",
           "internal.time",
           "client.internal.core",
+          "cluster.internal.sharding",
           "machines.internal.core",
           "entities.internal.lease",
           "management.internal.status");

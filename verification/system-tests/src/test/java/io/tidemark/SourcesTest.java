@@ -150,6 +150,7 @@ class SourcesTest {
             // They pass on their callers' choice.
             "client.TidemarkClient",
             "client.internal.ActorSpawner",
+            "cluster.PartitionSharding",
             // Classic actors, which FatalFailureMonitor watches.
             "internal.supervision.FatalFailureMonitor",
             "entities.internal.journal.RecoveryPermitsMailbox",

@@ -41,7 +41,7 @@ public final class Partitioner {
       return record.partition;
     }
     if (record.key != null) {
-      return (murmur2(record.key) & Integer.MAX_VALUE) % partitionCount;
+      return partitionOf(record.key, partitionCount);
     }
     int current = stickyPartition % partitionCount;
     return hasLeader.test(current) ? current : advanceStickyPartition(partitionCount, hasLeader);
@@ -61,6 +61,11 @@ public final class Partitioner {
     }
     stickyPartition = (last + 1) % partitionCount;
     return stickyPartition;
+  }
+
+  /** Returns the partition of a serialized key. */
+  public static int partitionOf(ByteBuffer key, int partitionCount) {
+    return (murmur2(key) & Integer.MAX_VALUE) % partitionCount;
   }
 
   /** Computes Austin Appleby's 32-bit MurmurHash2 of a key, with Kafka's seed. */
