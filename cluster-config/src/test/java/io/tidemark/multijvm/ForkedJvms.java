@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -21,7 +22,6 @@ import org.junit.jupiter.api.Test;
 
 /** Runs one test class in several JVMs at once, the first of which conducts the others. */
 final class ForkedJvms {
-  private static final long TIMEOUT_SECONDS = 300;
   private static final int LAST_LINES = 60;
 
   private record Forked(String name, Process process, Path log) {}
@@ -46,14 +46,15 @@ final class ForkedJvms {
    *
    * @param ended how many the conductor is to end
    */
-  Stream<DynamicTest> run(int count, int ended) throws IOException, InterruptedException {
+  Stream<DynamicTest> run(int count, int ended, Duration timeLimit)
+      throws IOException, InterruptedException {
     Files.createDirectories(dir);
     List<Integer> ports = FreePorts.find(count + 1);
     try {
       for (int index = 0; index < count; index++) {
         jvms.add(fork(index, count, ports));
       }
-      long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+      long until = System.nanoTime() + timeLimit.toNanos();
       for (Forked jvm : jvms) {
         jvm.process().waitFor(Math.max(1, until - System.nanoTime()), TimeUnit.NANOSECONDS);
       }

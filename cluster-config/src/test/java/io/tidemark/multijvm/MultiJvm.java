@@ -4,6 +4,7 @@ import io.tidemark.jvm.JavaCommand;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.DynamicTest;
@@ -31,11 +32,16 @@ abstract class MultiJvm {
     return JavaCommand.likeThisJvm();
   }
 
+  /** Returns the time after which the JVMs are killed. */
+  Duration timeLimit() {
+    return Duration.ofMinutes(5);
+  }
+
   @TestFactory
   Stream<DynamicTest> the_spec_passes_in_every_jvm() throws Exception {
     Path dir =
         Files.createTempDirectory(
             Files.createDirectories(Path.of("target/multi-jvm")), spec.getSimpleName());
-    return new ForkedJvms(spec, javaCommand(), dir).run(ConductedCluster.JVMS, ended);
+    return new ForkedJvms(spec, javaCommand(), dir).run(ConductedCluster.JVMS, ended, timeLimit());
   }
 }
