@@ -33,6 +33,7 @@ class DocSnippetsTest {
     "how-to/consuming.md, ConsumingSnippets.java",
     "how-to/topic-to-database.md, ProjectionsExampleTest.java",
     "how-to/projections.md, PopularityProjection.java",
+    "how-to/sharding.md, PartitionActors.java ShardingSnippets.java",
     "how-to/embedding.md, EmbeddingSnippets.java"
   })
   void each_java_block_of_a_guide_appears_in_a_compiled_source_file(String page, String sources)

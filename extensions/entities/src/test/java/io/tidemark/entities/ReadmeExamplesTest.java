@@ -6,7 +6,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
+import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
@@ -23,6 +25,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.PartitionSharding;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.entities.EntitiesExamplesTest.Account;
@@ -43,6 +46,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -156,13 +160,44 @@ class ReadmeExamplesTest {
   }
 
   @Test
+  @Tag("long")
+  void the_actor_of_a_keys_partition_responds() {
+    PartitionSharding sales = PartitionSharding.of(system, "sales", 6);
+    sales.initPerPartition(Totals.TYPE, Totals::create);
+
+    CompletionStage<Long> total =
+        sales
+            .entityRefFor(Totals.TYPE, sales.partitionOf("anna"))
+            .ask(replyTo -> new Totals.Get("anna", replyTo), Duration.ofSeconds(60));
+
+    assertEquals(sales.partitionOf("anna"), result(total).intValue());
+  }
+
+  /**
+   * Responds with the number of its partition. The example partition-actors has a real consumer.
+   */
+  private static final class Totals {
+    record Get(String customer, ActorRef<Long> replyTo) {}
+
+    static final EntityTypeKey<Get> TYPE = EntityTypeKey.create(Get.class, "Totals");
+
+    static Behavior<Get> create(TopicPartition partition) {
+      return Behaviors.receiveMessage(
+          get -> {
+            get.replyTo().tell((long) partition.partition());
+            return Behaviors.same();
+          });
+    }
+  }
+
+  @Test
   void every_java_example_of_the_readme_appears_in_this_class() throws IOException {
     String source =
         Files.readString(Path.of("src/test/java/io/tidemark/entities/ReadmeExamplesTest.java"));
 
     List<String> examples = blocks("java");
 
-    assertEquals(4, examples.size());
+    assertEquals(5, examples.size());
     for (String example : examples) {
       assertTrue(source.replaceAll("\\s", "").contains(example.replaceAll("\\s", "")), example);
     }
