@@ -202,7 +202,9 @@ public final class PartitionActors {
     List<ActorSystem<Void>> nodes = startNodes(directory);
     try {
       nodes.forEach(node -> await(Tidemark.get(node).whenReady()));
-      await(Tidemark.get(nodes.get(0)).client().ensureTopic(NewTopic.of("orders", 6)));
+      // The totals are rebuilt from the log, so it must keep all orders.
+      NewTopic topic = NewTopic.of("orders", 6).withConfigs(Map.of("retention-time", "unlimited"));
+      await(Tidemark.get(nodes.get(0)).client().ensureTopic(topic));
       List<PartitionActors> shops = nodes.stream().map(PartitionActors::new).toList();
 
       List<String> report = new ArrayList<>(orderAndAsk(shops.get(0), shops.get(1)));
