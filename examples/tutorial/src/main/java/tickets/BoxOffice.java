@@ -6,6 +6,7 @@ import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.japi.function.Function;
 import akka.pattern.Patterns;
+import io.tidemark.entities.JournalSharding;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.Machines;
 import java.time.Duration;
@@ -26,7 +27,8 @@ final class BoxOffice {
     this.system = system;
     shows = Machines.get(system).init(Show.TYPE);
     sharding = ClusterSharding.get(system);
-    sharding.init(Entity.of(Customer.TYPE, entity -> new Customer(entity.getEntityId())));
+    JournalSharding.init(
+        system, Entity.of(Customer.TYPE, entity -> new Customer(entity.getEntityId())));
   }
 
   /** Buys the seat and gives the ticket to the customer. It is safe to repeat after a failure. */

@@ -87,7 +87,7 @@ public final class PartitionSharding {
                 createBehavior.apply(
                     new TopicPartition(topic.name(), Integer.parseInt(context.getEntityId()))));
     PartitionKeepAlive.start(
-        topic, init(configure.apply(entity), PartitionShardType.perPartition(topic)));
+        topic, PartitionShardType.perPartition(topic).init(configure.apply(entity)));
   }
 
   /**
@@ -105,20 +105,7 @@ public final class PartitionSharding {
    *     strategy
    */
   public <M> ActorRef<ShardingEnvelope<M>> initByKey(Entity<M, ShardingEnvelope<M>> entity) {
-    return init(entity, PartitionShardType.byKey(topic));
-  }
-
-  private <M> ActorRef<ShardingEnvelope<M>> init(
-      Entity<M, ShardingEnvelope<M>> entity, PartitionShardType type) {
-    String typeName = entity.typeKey().name();
-    PartitionShardType.requireNoOwnPlacement(
-        typeName, entity.messageExtractor().isPresent() || entity.allocationStrategy().isPresent());
-    return ClusterSharding.get(topic.system())
-        .init(
-            entity
-                .withSettings(type.settings(entity.settings()))
-                .withAllocationStrategy(type.allocationStrategy(typeName))
-                .withMessageExtractor(type.<M>messageExtractor()));
+    return PartitionShardType.byKey(topic).init(entity);
   }
 
   /**

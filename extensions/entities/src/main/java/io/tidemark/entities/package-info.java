@@ -4,7 +4,8 @@
  *
  * <p>The entities themselves use only Akka's API. Include {@code tidemark-journal.conf} in your
  * configuration to store them in Tidemark, and {@code entity-failover.conf} to move them to another
- * node quickly after a crash.
+ * node quickly after a crash. {@link JournalSharding} runs them on the nodes that lead their
+ * partitions of the journal.
  *
  * <p>To read their events, use {@link JournalQueries} for Akka's persistence queries, or {@link
  * Outbox} to publish to topics exactly once. For read models, the module {@code

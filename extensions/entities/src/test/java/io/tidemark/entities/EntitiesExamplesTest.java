@@ -11,6 +11,8 @@ import akka.NotUsed;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.AskPattern;
+import akka.cluster.sharding.typed.javadsl.Entity;
+import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.persistence.typed.PersistenceId;
@@ -86,10 +88,15 @@ class EntitiesExamplesTest {
             .map(it -> it.group(1))
             .toList();
 
-    assertEquals(6, examples.size());
+    assertEquals(7, examples.size());
     for (String it : examples) {
       assertTrue(source.replaceAll("\\s", "").contains(it.replaceAll("\\s", "")), it);
     }
+  }
+
+  /** {@link JournalShardingTest} runs the same call. */
+  static void startAccounts(EntityTypeKey<Account.Deposit> accounts) {
+    JournalSharding.init(system, Entity.of(accounts, entity -> new Account(entity.getEntityId())));
   }
 
   @Test

@@ -22,7 +22,7 @@ final class PartitionSharding private (topic: ShardedTopic) {
       configure: Entity[M, ShardingEnvelope[M]] => Entity[M, ShardingEnvelope[M]])(
       createBehavior: client.TopicPartition => Behavior[M]): Unit = {
     val entity = Entity(typeKey)(context => createBehavior(new client.TopicPartition(topic.name, context.entityId.toInt)))
-    PartitionKeepAlive.start(topic, init(configure(entity), PartitionShardType.perPartition(topic)))
+    PartitionKeepAlive.start(topic, PartitionSharding.init(topic.system, configure(entity), PartitionShardType.perPartition(topic)))
   }
 
   /** Starts one actor for each partition with the default options, and keeps it running. */
@@ -31,17 +31,7 @@ final class PartitionSharding private (topic: ShardedTopic) {
 
   /** Starts a type of entities whose IDs are the topic's keys, and returns its shard region. */
   def initByKey[M](entity: Entity[M, ShardingEnvelope[M]]): ActorRef[ShardingEnvelope[M]] =
-    init(entity, PartitionShardType.byKey(topic))
-
-  private def init[M](entity: Entity[M, ShardingEnvelope[M]], shardType: PartitionShardType): ActorRef[ShardingEnvelope[M]] = {
-    val typeName = entity.typeKey.name
-    PartitionShardType.requireNoOwnPlacement(typeName, entity.messageExtractor.isDefined || entity.allocationStrategy.isDefined)
-    ClusterSharding(topic.system).init(
-      entity
-        .withSettings(shardType.settings(entity.settings.toJava))
-        .withAllocationStrategy(shardType.allocationStrategy(typeName))
-        .withMessageExtractor(shardType.messageExtractor[M]()))
-  }
+    PartitionSharding.init(topic.system, entity, PartitionShardType.byKey(topic))
 
   /** Returns a reference to a partition's actor, on whichever node that actor runs. */
   def entityRefFor[M](typeKey: EntityTypeKey[M], partition: Int): EntityRef[M] =
@@ -56,4 +46,17 @@ object PartitionSharding {
   /** Returns the sharding for a topic with this number of partitions. The topic need not exist yet. */
   def apply(system: ActorSystem[_], topic: String, partitions: Int): PartitionSharding =
     new PartitionSharding(new ShardedTopic(system, topic, partitions))
+
+  private[scaladsl] def init[M](
+      system: ActorSystem[_],
+      entity: Entity[M, ShardingEnvelope[M]],
+      shardType: PartitionShardType): ActorRef[ShardingEnvelope[M]] = {
+    val typeName = entity.typeKey.name
+    PartitionShardType.requireNoOwnPlacement(typeName, entity.messageExtractor.isDefined || entity.allocationStrategy.isDefined)
+    ClusterSharding(system).init(
+      entity
+        .withSettings(shardType.settings(entity.settings.toJava))
+        .withAllocationStrategy(shardType.allocationStrategy(typeName))
+        .withMessageExtractor(shardType.messageExtractor[M]()))
+  }
 }

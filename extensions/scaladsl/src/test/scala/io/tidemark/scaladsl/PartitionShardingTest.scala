@@ -5,7 +5,7 @@ import akka.actor.typed.{ActorRef, Behavior}
 import akka.cluster.sharding.typed.scaladsl.{ClusterSharding, Entity, EntityTypeKey}
 import akka.util.Timeout
 import io.tidemark.testkit.TidemarkTestKit
-import org.junit.jupiter.api.Assertions.assertEquals
+import org.junit.jupiter.api.Assertions.{assertEquals, assertTrue}
 import org.junit.jupiter.api.{Tag, Test}
 import scala.concurrent.duration._
 import scala.concurrent.{Await, Promise}
@@ -28,6 +28,7 @@ class PartitionShardingTest {
       val system = nodes.node(1)
       val totals = EntityTypeKey[ActorRef[String]]("totals")
       val customers = EntityTypeKey[ActorRef[String]]("customers")
+      val accounts = EntityTypeKey[ActorRef[String]]("accounts")
       val started = Promise[Unit]()
       val orders = PartitionSharding(system, "orders", partitions = 2)
 
@@ -36,11 +37,14 @@ class PartitionShardingTest {
         named(partition.toString)
       }
       orders.initByKey(Entity(customers)(entity => named(entity.entityId)))
+      JournalSharding.init(system, Entity(accounts)(entity => named(entity.entityId)))
 
       Await.result(started.future, 1.minute)
       val ofPartition = orders.entityRefFor(totals, 1).ask[String](replyTo => replyTo)
       val ofKey = ClusterSharding(system).entityRefFor(customers, "anna").ask[String](replyTo => replyTo)
       assertEquals("orders-1 in 1", Await.result(ofPartition, 1.minute))
       assertEquals(s"anna in ${orders.partitionOf("anna")}-of-2", Await.result(ofKey, 1.minute))
+      val ofJournal = ClusterSharding(system).entityRefFor(accounts, "ben").ask[String](replyTo => replyTo)
+      assertTrue(Await.result(ofJournal, 1.minute).matches("ben in \\d+-of-16"))
     }
 }

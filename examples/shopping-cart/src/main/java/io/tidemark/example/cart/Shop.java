@@ -10,6 +10,7 @@ import akka.persistence.query.typed.EventEnvelope;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.entities.JournalSharding;
 import io.tidemark.entities.Outbox;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;
@@ -32,8 +33,7 @@ public final class Shop {
 
   Shop(ActorSystem<?> system) {
     this.system = system;
-    ClusterSharding.get(system)
-        .init(Entity.of(Cart.TYPE, entity -> new Cart(entity.getEntityId())));
+    JournalSharding.init(system, Entity.of(Cart.TYPE, entity -> new Cart(entity.getEntityId())));
     popularity = new PopularityProjection(system);
 
     // An order must not be repeated, so it goes through the outbox.

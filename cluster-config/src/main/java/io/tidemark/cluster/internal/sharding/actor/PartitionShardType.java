@@ -1,9 +1,12 @@
 package io.tidemark.cluster.internal.sharding.actor;
 
+import akka.actor.typed.ActorRef;
 import akka.cluster.sharding.ShardCoordinator.ShardAllocationStrategy;
 import akka.cluster.sharding.typed.ClusterShardingSettings;
 import akka.cluster.sharding.typed.ShardingEnvelope;
 import akka.cluster.sharding.typed.ShardingMessageExtractor;
+import akka.cluster.sharding.typed.javadsl.ClusterSharding;
+import akka.cluster.sharding.typed.javadsl.Entity;
 import io.tidemark.client.internal.core.producer.Partitioner;
 import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.sharding.ShardIds;
@@ -15,7 +18,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * Everything that Cluster Sharding needs to know about a shard type whose shards are a topic's
- * partitions. The Java and Scala APIs each apply it to their own kind of {@code Entity}.
+ * partitions. Akka has another {@code Entity} class for Scala, so the Scala API repeats {@link
+ * #init}.
  *
  * <p>Invariant: an entity's shard depends only on its ID and on the declared partition count, and
  * never on the metadata. It therefore cannot change while the process runs.
@@ -65,12 +69,25 @@ public final class PartitionShardType {
     return Partitioner.partitionOf(StandardCharsets.UTF_8.encode(key), partitionCount);
   }
 
+  /** Starts the type's shard region on this member, or a proxy if the member lacks the role. */
+  public <M> ActorRef<ShardingEnvelope<M>> init(Entity<M, ShardingEnvelope<M>> entity) {
+    String typeName = entity.typeKey().name();
+    requireNoOwnPlacement(
+        typeName, entity.messageExtractor().isPresent() || entity.allocationStrategy().isPresent());
+    return ClusterSharding.get(topic.system())
+        .init(
+            entity
+                .withSettings(settings(entity.settings()))
+                .withAllocationStrategy(allocationStrategy(typeName))
+                .withMessageExtractor(this.<M>messageExtractor()));
+  }
+
   /** Fails if the application has configured something that this type would silently replace. */
   public static void requireNoOwnPlacement(String typeName, boolean hasExtractorOrStrategy) {
     if (hasExtractorOrStrategy) {
       throw new IllegalArgumentException(
           ("The entity type '%s' has its own message extractor or allocation strategy, but"
-                  + " PartitionSharding must provide both. Remove them, or start the type with"
+                  + " Tidemark must provide both. Remove them, or start the type with"
                   + " ClusterSharding.init")
               .formatted(typeName));
     }

@@ -1,0 +1,40 @@
+package io.tidemark.entities;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.cluster.sharding.typed.ShardingEnvelope;
+import akka.cluster.sharding.typed.javadsl.Entity;
+import io.tidemark.entities.internal.journal.JournalShardTypes;
+
+/**
+ * Runs sharded entities on the leaders of the replicated journal's partitions that store their
+ * events, which saves a network hop for each write and recovery. Call it in place of {@code
+ * ClusterSharding.init}:
+ *
+ * <pre>{@code
+ * JournalSharding.init(system, Entity.of(Cart.TYPE, entity -> new Cart(entity.getEntityId())));
+ * }</pre>
+ *
+ * <p>Each partition of the journal is a shard, with the behavior and the guarantees of {@link
+ * io.tidemark.cluster.PartitionSharding}.
+ */
+public final class JournalSharding {
+  private JournalSharding() {}
+
+  /**
+   * Starts an entity type. The placement assumes that the entities use the default journal, and
+   * that their persistence IDs are {@code PersistenceId.of(typeKey.name(), entityId)}. Other
+   * entities work too, but gain nothing.
+   *
+   * <p>If the type already runs under {@code ClusterSharding.init}, stop all nodes before you
+   * change to this method. In a rolling deployment, an entity could run in two shards.
+   *
+   * @return the shard region, as from {@code ClusterSharding.init}
+   * @throws IllegalArgumentException if the entity has a message extractor or an allocation
+   *     strategy
+   */
+  public static <M> ActorRef<ShardingEnvelope<M>> init(
+      ActorSystem<?> system, Entity<M, ShardingEnvelope<M>> entity) {
+    return JournalShardTypes.of(system, entity.typeKey().name()).init(entity);
+  }
+}
