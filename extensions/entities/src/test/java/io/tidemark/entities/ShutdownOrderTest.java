@@ -7,8 +7,12 @@ import static org.awaitility.Awaitility.await;
 import akka.Done;
 import akka.actor.Address;
 import akka.actor.CoordinatedShutdown;
+import akka.actor.FSM;
+import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.Cluster;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding;
@@ -323,6 +327,62 @@ class ShutdownOrderTest {
     start(TidemarkTestKit.threeNodes(), 3);
     int slowest = nodeOfSingleton();
     applications.get(slowest).mayWork = lastWorkOf("[^" + slowest + "]/.*");
+
+    stopAllNodesTogether();
+
+    assertThat(lastWorkOf(".*")).isCompleted();
+  }
+
+  @Test
+  void a_singleton_does_not_start_again_on_a_node_that_has_closed_its_producers() {
+    // Akka hands the singleton over after the removal margin, which equals stable-after.
+    String settings =
+        "akka.cluster.split-brain-resolver { stable-after = 2 s, down-all-when-unstable = off }";
+    start(TidemarkTestKit.threeNodes().withSettings(id -> settings), 3);
+    int first = nodeOfSingleton();
+    CompletableFuture<Done> hasSuccessor = new CompletableFuture<>();
+    for (Application application : applications.values()) {
+      if (application.nodeId != first) {
+        whenSingletonManagerIsOldest(application.node).thenAccept(hasSuccessor::complete);
+        CoordinatedShutdown.get(application.node)
+            .addTask(
+                CoordinatedShutdown.PhaseClusterShardingShutdownRegion(),
+                "await-successor",
+                () -> hasSuccessor);
+      }
+    }
+
+    stopAllNodesTogether();
+
+    assertThat(hasSuccessor).isCompleted();
+    assertThat(lastWork.keySet())
+        .filteredOn(it -> it.endsWith("/singleton"))
+        .containsExactly(first + "/singleton");
+  }
+
+  private static CompletionStage<Done> whenSingletonManagerIsOldest(ActorSystem<Void> node) {
+    CompletableFuture<Done> isOldest = new CompletableFuture<>();
+    ActorRef<Object> listener =
+        node.systemActorOf(
+            Behaviors.receiveMessage(
+                message -> {
+                  if (message instanceof FSM.Transition<?> transition
+                      && transition.to().toString().equals("Oldest")) {
+                    isOldest.complete(Done.done());
+                  }
+                  return Behaviors.same();
+                }),
+            "singleton-listener",
+            Props.empty());
+    node.classicSystem()
+        .actorSelection("/system/singletonManagerworker")
+        .tell(
+            new FSM.SubscribeTransitionCallBack(Adapter.toClassic(listener)),
+            akka.actor.ActorRef.noSender());
+    return isOldest;
+  }
+
+  private void stopAllNodesTogether() {
     CountDownLatch notYetStopping = new CountDownLatch(3);
     CompletableFuture<Done> allAreStopping = new CompletableFuture<>();
     for (Application application : applications.values()) {
@@ -340,8 +400,6 @@ class ShutdownOrderTest {
     }
 
     List.of(1, 2, 3).stream().map(this::stopInBackground).toList().forEach(CompletableFuture::join);
-
-    assertThat(lastWorkOf(".*")).isCompleted();
   }
 
   @Test

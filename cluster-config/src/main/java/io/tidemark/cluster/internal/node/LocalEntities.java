@@ -6,6 +6,9 @@ import akka.actor.ActorRefWithCell;
 import akka.actor.PoisonPill;
 import akka.actor.typed.ActorSystem;
 import akka.cluster.Cluster;
+import akka.cluster.ClusterEvent;
+import akka.cluster.Member;
+import akka.cluster.MemberStatus;
 import akka.cluster.sharding.ClusterSharding;
 import akka.cluster.sharding.ClusterShardingGuardian;
 import akka.cluster.sharding.ShardCoordinator$Internal$BeginHandOff;
@@ -21,6 +24,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Stream;
@@ -101,45 +105,56 @@ record LocalEntities(ActorSystem<?> system) {
   }
 
   boolean hasSingletons() {
-    return !singletons().isEmpty();
+    return singletonManagers().anyMatch(manager -> singletonOf(manager).isPresent());
   }
 
   /**
    * Stops the singletons through their managers, which know their stop messages. A manager then no
    * longer responds to its successor, so call this only if no handover is possible.
+   *
+   * <p>The other managers are told to start no singleton any more. If this node outlived the one
+   * that had the singleton, it would otherwise start an instance that cannot use Tidemark.
    */
   CompletableFuture<Void> stopSingletons() {
-    List<ActorRef> singletons = singletons();
-    for (ActorRef singleton : singletons) {
-      system
-          .classicSystem()
-          .actorSelection(singleton.path().parent())
-          .tell(
-              akka.cluster.singleton.ClusterSingletonManager$Internal$HandOverToMe$.MODULE$,
-              ActorRef.noSender());
+    Member self = Cluster.get(system).selfMember();
+    List<ActorRef> singletons = new ArrayList<>();
+    for (ActorRef manager : singletonManagers().toList()) {
+      Optional<ActorRef> singleton = singletonOf(manager);
+      if (singleton.isPresent()) {
+        singletons.add(singleton.get());
+        manager.tell(
+            akka.cluster.singleton.ClusterSingletonManager$Internal$HandOverToMe$.MODULE$,
+            ActorRef.noSender());
+      } else if (self.status().equals(MemberStatus.up())) {
+        manager.tell(
+            new ClusterEvent.MemberPreparingForShutdown(self.copy(MemberStatus.shuttingDown())),
+            ActorRef.noSender());
+      }
     }
     return whenTerminated(singletons);
   }
 
-  private List<ActorRef> singletons() {
-    return singletonsBelow(Cluster.get(system).system().provider().rootGuardian()).toList();
+  private Stream<ActorRef> singletonManagers() {
+    return singletonManagersBelow(Cluster.get(system).system().provider().rootGuardian());
   }
 
   /**
-   * Finds the running cluster singletons among an actor's descendants. It leaves out the shard
-   * coordinators, because they must keep running.
+   * Finds the managers of cluster singletons among an actor's descendants. It leaves out those of
+   * the shard coordinators, because the coordinators must keep running.
    */
-  private static Stream<ActorRef> singletonsBelow(ActorRef root) {
+  private static Stream<ActorRef> singletonManagersBelow(ActorRef root) {
     if (!(root instanceof ActorRefWithCell parent)
         || hasActorClass(parent, ClusterShardingGuardian.class)) {
       return Stream.empty();
     }
-    Stream<ActorRef> children = childrenOf(root).stream();
-    if (hasActorClass(parent, ClusterSingletonManager.class)) {
-      // A manager's other children are anonymous helper actors.
-      return children.filter(child -> !child.path().name().startsWith("$"));
-    }
-    return children.flatMap(LocalEntities::singletonsBelow);
+    return hasActorClass(parent, ClusterSingletonManager.class)
+        ? Stream.of(root)
+        : childrenOf(root).stream().flatMap(LocalEntities::singletonManagersBelow);
+  }
+
+  private static Optional<ActorRef> singletonOf(ActorRef manager) {
+    // A manager's other children are anonymous helper actors.
+    return childrenOf(manager).stream().filter(it -> !it.path().name().startsWith("$")).findAny();
   }
 
   private static boolean hasActorClass(ActorRefWithCell actor, Class<?> type) {
