@@ -9,7 +9,6 @@ import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.cluster.sharding.typed.javadsl.EntityRef;
 import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.internal.sharding.actor.PartitionKeepAlive;
 import io.tidemark.cluster.internal.sharding.actor.PartitionShardType;
 import io.tidemark.cluster.internal.sharding.actor.ShardedTopic;
 import java.util.function.Function;
@@ -37,7 +36,9 @@ import java.util.function.UnaryOperator;
  *
  * <p>Initialize each type once on every node, during startup. A type without a role gets the role
  * {@code tidemark}. Members without the type's role only forward messages, and need no Tidemark
- * node.
+ * node. A type belongs to one topic: initializing it again has no effect, and throws an {@code
+ * IllegalArgumentException} if the topic, the number of partitions or the method differs. A node
+ * fails if an older member runs the same type with {@code ClusterSharding.init}.
  */
 public final class PartitionSharding {
   private final ShardedTopic topic;
@@ -86,8 +87,7 @@ public final class PartitionSharding {
             context ->
                 createBehavior.apply(
                     new TopicPartition(topic.name(), Integer.parseInt(context.getEntityId()))));
-    PartitionKeepAlive.start(
-        topic, PartitionShardType.perPartition(topic).init(configure.apply(entity)));
+    PartitionShardType.perPartition(topic).init(configure.apply(entity));
   }
 
   /**

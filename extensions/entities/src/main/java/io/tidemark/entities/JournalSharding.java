@@ -27,11 +27,12 @@ public final class JournalSharding {
    * entities work too, but gain nothing.
    *
    * <p>If the type already runs under {@code ClusterSharding.init}, stop all nodes before you
-   * change to this method. In a rolling deployment, an entity could run in two shards.
+   * change to this method. In a rolling deployment, an entity could run in two shards, so a new
+   * node fails while an old one is running.
    *
    * @return the shard region, as from {@code ClusterSharding.init}
    * @throws IllegalArgumentException if the entity has a message extractor or an allocation
-   *     strategy
+   *     strategy, or if this member has already started the type with another method
    */
   public static <M> ActorRef<ShardingEnvelope<M>> init(
       ActorSystem<?> system, Entity<M, ShardingEnvelope<M>> entity) {

@@ -40,7 +40,8 @@ class JournalShardingTest {
       int slice = Persistence.get(system).sliceForPersistenceId("Placed|" + id);
       var entity = ClusterSharding.get(system).entityRefFor(type, id);
 
-      assertEquals(slice / 64 + "-of-16", result(entity.ask(GetShard::new, Duration.ofMinutes(1))));
+      assertEquals(
+          slice / 64 + "-of-16-by-slice", result(entity.ask(GetShard::new, Duration.ofMinutes(1))));
     }
   }
 }

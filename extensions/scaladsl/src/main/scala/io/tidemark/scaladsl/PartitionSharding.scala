@@ -4,7 +4,7 @@ import akka.actor.typed.{ActorRef, ActorSystem, Behavior}
 import akka.cluster.sharding.typed.ShardingEnvelope
 import akka.cluster.sharding.typed.scaladsl.{ClusterSharding, Entity, EntityRef, EntityTypeKey}
 import io.tidemark.client
-import io.tidemark.cluster.internal.sharding.actor.{PartitionKeepAlive, PartitionShardType, ShardedTopic}
+import io.tidemark.cluster.internal.sharding.actor.{PartitionShardType, ShardedTopic}
 import scala.jdk.OptionConverters._
 
 /**
@@ -22,7 +22,7 @@ final class PartitionSharding private (topic: ShardedTopic) {
       configure: Entity[M, ShardingEnvelope[M]] => Entity[M, ShardingEnvelope[M]])(
       createBehavior: client.TopicPartition => Behavior[M]): Unit = {
     val entity = Entity(typeKey)(context => createBehavior(new client.TopicPartition(topic.name, context.entityId.toInt)))
-    PartitionKeepAlive.start(topic, PartitionSharding.init(topic.system, configure(entity), PartitionShardType.perPartition(topic)))
+    val _ = PartitionSharding.init(topic.system, configure(entity), PartitionShardType.perPartition(topic))
   }
 
   /** Starts one actor for each partition with the default options, and keeps it running. */
@@ -53,10 +53,10 @@ object PartitionSharding {
       shardType: PartitionShardType): ActorRef[ShardingEnvelope[M]] = {
     val typeName = entity.typeKey.name
     PartitionShardType.requireNoOwnPlacement(typeName, entity.messageExtractor.isDefined || entity.allocationStrategy.isDefined)
-    ClusterSharding(system).init(
-      entity
-        .withSettings(shardType.settings(entity.settings.toJava))
-        .withAllocationStrategy(shardType.allocationStrategy(typeName))
-        .withMessageExtractor(shardType.messageExtractor[M]()))
+    val placed = entity
+      .withSettings(shardType.settings(entity.settings.toJava))
+      .withAllocationStrategy(shardType.allocationStrategy(typeName))
+      .withMessageExtractor(shardType.messageExtractor[M]())
+    shardType.start[ShardingEnvelope[M]](typeName, () => ClusterSharding(system).init(placed))
   }
 }

@@ -45,6 +45,6 @@ class PartitionShardingTest {
       assertEquals("orders-1 in 1", Await.result(ofPartition, 1.minute))
       assertEquals(s"anna in ${orders.partitionOf("anna")}-of-2", Await.result(ofKey, 1.minute))
       val ofJournal = ClusterSharding(system).entityRefFor(accounts, "ben").ask[String](replyTo => replyTo)
-      assertTrue(Await.result(ofJournal, 1.minute).matches("ben in \\d+-of-16"))
+      assertTrue(Await.result(ofJournal, 1.minute).matches("ben in \\d+-of-16-by-slice"))
     }
 }

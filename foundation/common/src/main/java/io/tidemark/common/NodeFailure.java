@@ -32,6 +32,12 @@ public interface NodeFailure {
     UNSUPPORTED_FEATURE_LEVEL,
 
     /**
+     * This node shards an entity type by partition, but an older member has started the same type
+     * with Akka's {@code ClusterSharding.init}. Stop all members before you start this release.
+     */
+    CONFLICTING_SHARDING,
+
+    /**
      * An actor or thread that the node depends on has failed. Restart the node in a new actor
      * system.
      */

@@ -23,6 +23,11 @@ public record ShardIds(String suffix) {
     return new ShardIds("-of-" + partitionCount);
   }
 
+  /** Returns the IDs of a type whose entities belong to the partitions of their journal slices. */
+  public static ShardIds bySlice(int partitionCount) {
+    return new ShardIds("-of-" + partitionCount + "-by-slice");
+  }
+
   public String of(int partition) {
     return partition + suffix;
   }

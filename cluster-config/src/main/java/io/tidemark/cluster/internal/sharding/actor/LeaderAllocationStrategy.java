@@ -166,8 +166,9 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
       LOG.error(
           "The shard '{}' of the entity type '{}' will not start, because this node has declared {}"
               + " partitions for the topic '{}', and an entity could otherwise run in two shards."
-              + " Give PartitionSharding the same partition count on all nodes. If they already"
-              + " have it, the shard remains from an earlier count, and you need not do anything",
+              + " Start the type with the same method and partition count on all nodes. If they"
+              + " already agree, Akka remembers the shard from an earlier release, and its"
+              + " remembered entities start again only when they receive a message",
           shardId,
           typeName,
           topic.declaredPartitions(),

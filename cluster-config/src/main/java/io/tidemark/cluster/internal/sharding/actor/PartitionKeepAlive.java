@@ -19,7 +19,7 @@ import java.time.Duration;
  * leader that has not started this shard type. The leaders ask first, so that a starting cluster
  * does not put all shards on the node that happens to be the fastest.
  */
-public final class PartitionKeepAlive {
+final class PartitionKeepAlive {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final int INTERVALS_PER_FULL_ROUND = 5;
 
@@ -37,7 +37,7 @@ public final class PartitionKeepAlive {
   }
 
   /** Starts to ask the shard region for the actors, until the actor system shuts down. */
-  public static void start(ShardedTopic topic, ActorRef<?> region) {
+  static void start(ShardedTopic topic, ActorRef<?> region) {
     var keepAlive = new PartitionKeepAlive(topic, region);
     ActorSystem<?> system = topic.system();
     system

@@ -13,6 +13,7 @@ import io.tidemark.cluster.internal.sharding.ShardIds;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 
@@ -52,15 +53,18 @@ public final class PartitionShardType {
 
   /** Returns a type whose entity IDs are the keys of the topic's records. */
   public static PartitionShardType byKey(ShardedTopic topic) {
-    return byPartitioner(topic, key -> partitionOf(key, topic.declaredPartitions()));
+    int count = topic.declaredPartitions();
+    return byPartitioner(topic, ShardIds.byKey(count), key -> partitionOf(key, count));
   }
 
   /**
    * Returns a type whose entities belong to the partitions that a function of their IDs selects.
+   *
+   * @param ids shard IDs that no other function uses, so that the coordinator notices when nodes
+   *     compute an entity's shard differently
    */
   public static PartitionShardType byPartitioner(
-      ShardedTopic topic, ToIntFunction<String> partitioner) {
-    ShardIds ids = ShardIds.byKey(topic.declaredPartitions());
+      ShardedTopic topic, ShardIds ids, ToIntFunction<String> partitioner) {
     return new PartitionShardType(topic, ids, entityId -> ids.of(partitioner.applyAsInt(entityId)));
   }
 
@@ -74,12 +78,17 @@ public final class PartitionShardType {
     String typeName = entity.typeKey().name();
     requireNoOwnPlacement(
         typeName, entity.messageExtractor().isPresent() || entity.allocationStrategy().isPresent());
-    return ClusterSharding.get(topic.system())
-        .init(
-            entity
-                .withSettings(settings(entity.settings()))
-                .withAllocationStrategy(allocationStrategy(typeName))
-                .withMessageExtractor(this.<M>messageExtractor()));
+    Entity<M, ShardingEnvelope<M>> placed =
+        entity
+            .withSettings(settings(entity.settings()))
+            .withAllocationStrategy(allocationStrategy(typeName))
+            .withMessageExtractor(this.<M>messageExtractor());
+    return start(typeName, () -> ClusterSharding.get(topic.system()).init(placed));
+  }
+
+  /** Starts the region with the given call to Akka, and the checks and timers that go with it. */
+  public <E> ActorRef<E> start(String typeName, Supplier<ActorRef<E>> startRegion) {
+    return StartedShardTypes.ID.apply(topic.system()).start(typeName, topic, shardIds, startRegion);
   }
 
   /** Fails if the application has configured something that this type would silently replace. */

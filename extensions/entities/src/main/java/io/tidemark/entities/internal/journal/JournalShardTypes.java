@@ -2,6 +2,7 @@ package io.tidemark.entities.internal.journal;
 
 import akka.actor.typed.ActorSystem;
 import akka.persistence.typed.PersistenceId;
+import io.tidemark.cluster.internal.sharding.ShardIds;
 import io.tidemark.cluster.internal.sharding.actor.PartitionShardType;
 import io.tidemark.cluster.internal.sharding.actor.ShardedTopic;
 import io.tidemark.internal.entityjournal.JournalTopic;
@@ -21,6 +22,7 @@ public final class JournalShardTypes {
     String prefix = typeName + PersistenceId.DefaultSeparator();
     return PartitionShardType.byPartitioner(
         new ShardedTopic(system, journal.topic(), journal.partitions()),
+        ShardIds.bySlice(journal.partitions()),
         entityId -> journal.partitionOf(StreamId.Kind.EVENTS.of(prefix + entityId)));
   }
 }

@@ -1,0 +1,57 @@
+package io.tidemark.cluster.internal.sharding.actor;
+
+import akka.actor.typed.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Extension;
+import akka.actor.typed.ExtensionId;
+import akka.cluster.sharding.ClusterSharding;
+import io.tidemark.cluster.internal.sharding.ShardIds;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Supplier;
+
+/**
+ * Starts the entity types that this member shards by partition, each only once. Akka silently
+ * ignores a second start of a type, so a type that is started for two topics would get no actors
+ * for the second topic, and would answer for it from the first. This class is thread-safe.
+ */
+final class StartedShardTypes implements Extension {
+  static final ExtensionId<StartedShardTypes> ID =
+      new ExtensionId<>() {
+        @Override
+        public StartedShardTypes createExtension(ActorSystem<?> system) {
+          return new StartedShardTypes();
+        }
+      };
+
+  private record Declaration(ShardedTopic topic, ShardIds shardIds) {}
+
+  private final Map<String, Declaration> declarations = new HashMap<>();
+
+  /**
+   * Starts a type, unless it has already been started in the same way, and returns its region.
+   *
+   * @param startRegion calls Akka's {@code ClusterSharding.init}
+   */
+  synchronized <E> ActorRef<E> start(
+      String typeName, ShardedTopic topic, ShardIds shardIds, Supplier<ActorRef<E>> startRegion) {
+    var declaration = new Declaration(topic, shardIds);
+    if (declaration.equals(declarations.get(typeName))) {
+      return startRegion.get();
+    }
+    if (declarations.containsKey(typeName)
+        || ClusterSharding.get(topic.system()).getShardTypeNames().contains(typeName)) {
+      throw new IllegalArgumentException(
+          ("The entity type '%s' cannot start for the topic '%s' with %s partitions, because this"
+                  + " member has already started it with another topic, partition count or method."
+                  + " Use a separate EntityTypeKey name for each")
+              .formatted(typeName, topic.name(), topic.declaredPartitions()));
+    }
+    declarations.put(typeName, declaration);
+    ActorRef<E> region = new ConversionCheck(topic.system(), typeName).startWith(startRegion);
+    if (shardIds.equals(ShardIds.PER_PARTITION)) {
+      PartitionKeepAlive.start(topic, region);
+    }
+    return region;
+  }
+}
