@@ -162,7 +162,7 @@ public record ClusterTopology(
 
   /**
    * Draws a cluster without topics, for testing leases. The quorum's fetches are large, so that its
-   * members keep up with the metadata records that leases cause.
+   * members keep up with the metadata.
    */
   private static ClusterTopology withoutTopics(int nodes, SeededRandom random) {
     ClusterTopology usual = of(SimulationProfile.LEASES.mix(random), random);

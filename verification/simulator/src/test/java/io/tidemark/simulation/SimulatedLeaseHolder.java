@@ -144,7 +144,8 @@ public final class SimulatedLeaseHolder {
     boolean completesStart = confirm.isStarting() && sim.now >= caughtUpAt;
     boolean wasRevoked = isCommitted(RegisteredBroker::revoked);
     broker.forwardToController(
-        new ConfirmSession(node.id, confirm.incarnation(), completesStart),
+        new ConfirmSession(
+            node.id, confirm.incarnation(), completesStart, confirm.missedResponse()),
         response -> {
           long before = lease.expiryNanos();
           nextCoreTickNanos = 0;

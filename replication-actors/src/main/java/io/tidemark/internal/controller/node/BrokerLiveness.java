@@ -22,6 +22,7 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerShuttingDown;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerStarted;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaseRevoked;
+import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.SessionExpired;
 import java.util.Optional;
 import java.util.Set;
@@ -142,6 +143,11 @@ public final class BrokerLiveness {
     }
     if (request.completesStart() && !broker.started()) {
       changes.add(new BrokerStarted(broker.id(), broker.epoch()));
+    }
+    // The link towards the broker may be broken, which shows only when the broker falls behind in
+    // the metadata log. In an idle cluster, the next record could be seconds away.
+    if (request.missedResponse() && sessions.hasRead(broker.id(), changes.image().nextOffset())) {
+      changes.add(new NoOperation());
     }
     sessions.recordHeartbeat(broker.id(), nowNanos);
     return new SessionConfirmed(ErrorCode.NONE, sessions.timeoutMs());

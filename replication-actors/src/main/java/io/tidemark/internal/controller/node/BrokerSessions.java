@@ -129,6 +129,12 @@ public final class BrokerSessions {
     progress.put(brokerId, new Progress(metadataOffset, isCurrent, progressedAtNanos));
   }
 
+  /** Returns whether the broker has reported that it has read the metadata up to this offset. */
+  boolean hasRead(int brokerId, long metadataOffset) {
+    Progress last = progress.get(brokerId);
+    return last != null && last.metadataOffset() >= metadataOffset;
+  }
+
   /**
    * Returns whether the broker is behind in the metadata log and has made no progress for 1.5
    * session timeouts, for example because of a one-way network partition. It would keep leading

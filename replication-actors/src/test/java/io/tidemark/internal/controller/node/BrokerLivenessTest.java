@@ -60,18 +60,22 @@ class BrokerLivenessTest {
   private void runWithOffsets(int seconds, LongSupplier offsetOfBroker1) {
     for (int i = 0; i < seconds; i++) {
       controller.createTopic("topic-" + i, 1, Map.of());
-      controller.heartbeat(2);
-      controller.request(
-          new Heartbeat(
-              /* brokerId= */ 1,
-              controller.brokerEpoch(1),
-              offsetOfBroker1.getAsLong(),
-              /* wantShutdown= */ false,
-              /* loaded= */ List.of(),
-              ClockReading.NONE));
+      sendHeartbeats(offsetOfBroker1.getAsLong());
       controller.request(new ConfirmSession(1, new UUID(1, 1)));
       controller.tickAt(controller.now + SECOND);
     }
+  }
+
+  private void sendHeartbeats(long offsetOfBroker1) {
+    controller.heartbeat(2);
+    controller.request(
+        new Heartbeat(
+            /* brokerId= */ 1,
+            controller.brokerEpoch(1),
+            offsetOfBroker1,
+            /* wantShutdown= */ false,
+            /* loaded= */ List.of(),
+            ClockReading.NONE));
   }
 
   @Test
@@ -84,6 +88,28 @@ class BrokerLivenessTest {
 
     controller.heartbeat(1);
     assertFalse(broker(1).fenced());
+  }
+
+  @Test
+  void a_broker_that_receives_no_responses_is_fenced_although_the_cluster_is_idle() {
+    var renewal =
+        new ConfirmSession(
+            1, new UUID(1, 1), /* completesStart= */ false, /* missedResponse= */ true);
+    controller.request(new ConfirmSession(1, new UUID(1, 1)));
+    long last = controller.image.nextOffset();
+
+    for (int second = 0; second < 3; second++) {
+      sendHeartbeats(last);
+      controller.request(renewal);
+      controller.tickAt(controller.now + SECOND);
+    }
+    assertEquals(last + 1, controller.image.nextOffset(), "one record is enough");
+    for (int second = 0; second < 3; second++) {
+      sendHeartbeats(last);
+      controller.tickAt(controller.now + SECOND);
+    }
+
+    assertTrue(broker(1).hasSessionExpired());
   }
 
   @Test
@@ -122,7 +148,9 @@ class BrokerLivenessTest {
     controller.request(new ConfirmSession(1, new UUID(1, 1)));
     assertFalse(broker(1).started());
 
-    controller.request(new ConfirmSession(1, new UUID(1, 1), /* completesStart= */ true));
+    controller.request(
+        new ConfirmSession(
+            1, new UUID(1, 1), /* completesStart= */ true, /* missedResponse= */ false));
     controller.request(new ConfirmSession(1, new UUID(1, 1)));
     controller.tickAt(controller.now + 3 * SECOND);
     assertTrue(broker(1).hasSessionExpired() && broker(1).started());

@@ -344,7 +344,11 @@ final class FailoverActor extends AbstractActorWithTimers {
         .broker()
         .sendToController(
             Caller.APPLICATION,
-            new ConfirmSession(startedNode().brokerId(), renewal.incarnation(), completesStart),
+            new ConfirmSession(
+                startedNode().brokerId(),
+                renewal.incarnation(),
+                completesStart,
+                renewal.missedResponse()),
             response ->
                 self.tell(
                     new RenewalResponded(renewal.requestId(), response), ActorRef.noSender()));

@@ -247,9 +247,11 @@ public final class FailoverCore {
     UUID incarnation = ownIncarnation;
     if (incarnation != null) {
       boolean isStarting = !registeredBroker(node.uid()).started();
+      boolean missedResponse = lease.isLastRenewalUnanswered();
       lease
           .startRenewalIfDue(nowNanos)
-          .ifPresent(id -> effects.add(new RenewLease(id, incarnation, isStarting)));
+          .ifPresent(
+              id -> effects.add(new RenewLease(id, incarnation, isStarting, missedResponse)));
     }
     boolean hasLease = lease.isValid(nowNanos);
     cluster.uidsWhere(this::isReplacedByNewProcess).forEach(fallback::markExited);

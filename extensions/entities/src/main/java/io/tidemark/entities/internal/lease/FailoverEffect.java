@@ -15,8 +15,9 @@ public sealed interface FailoverEffect {
    *
    * @param isStarting whether the metadata still shows this node as starting. The request must then
    *     report the end of the start if the node has caught up
+   * @param missedResponse whether the previous renewal is still unanswered
    */
-  record RenewLease(long requestId, UUID incarnation, boolean isStarting)
+  record RenewLease(long requestId, UUID incarnation, boolean isStarting, boolean missedResponse)
       implements FailoverEffect {}
 
   /** Asks the controller to revoke a lease. The result arrives through the metadata. */

@@ -63,6 +63,10 @@ public final class SessionLease {
     return OptionalLong.of(lastRequestId);
   }
 
+  boolean isLastRenewalUnanswered() {
+    return !pendingRenewals.isEmpty() && pendingRenewals.getLast().id() == lastRequestId;
+  }
+
   long nextRenewalNanos() {
     return nextRenewalNanos;
   }

@@ -336,6 +336,21 @@ class FailoverCoreTest {
   }
 
   @Test
+  void only_the_renewal_after_an_unanswered_one_reports_a_missed_response() {
+    startThree();
+    effects.clear();
+
+    effects.addAll(core.handleTimePassed(cluster(OTHER), SESSION));
+    advanceTo(2 * SESSION, OTHER);
+    advanceTo(3 * SESSION, OTHER);
+
+    assertThat(effects)
+        .filteredOn(RenewLease.class::isInstance)
+        .map(it -> ((RenewLease) it).missedResponse())
+        .containsExactly(false, true, false);
+  }
+
+  @Test
   void a_node_revokes_the_lease_of_a_younger_member_when_their_link_stays_broken() {
     startThree();
     observed.add(new Observation(1, 3));

@@ -236,12 +236,14 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * controller may still respond to it.
    *
    * @param completesStart whether the broker also reports that it has finished starting
+   * @param missedResponse whether the broker's previous request is still unanswered
    */
-  record ConfirmSession(int brokerId, UUID incarnation, boolean completesStart)
+  record ConfirmSession(
+      int brokerId, UUID incarnation, boolean completesStart, boolean missedResponse)
       implements ControllerRequest {
     /** Creates a request that only renews the lease. */
     public ConfirmSession(int brokerId, UUID incarnation) {
-      this(brokerId, incarnation, /* completesStart= */ false);
+      this(brokerId, incarnation, /* completesStart= */ false, /* missedResponse= */ false);
     }
 
     @Override
