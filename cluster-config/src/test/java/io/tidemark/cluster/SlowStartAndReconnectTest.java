@@ -39,6 +39,8 @@ class SlowStartAndReconnectTest {
       tidemark.auto-start = off
       akka.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
       akka.cluster.jmx.enabled = off
+      # The multi-node test kit on the class path of the tests has an older version.
+      akka.fail-mixed-versions = off
       """;
 
   /** Needs longer to start than the 5 s that Akka allows by default. */
