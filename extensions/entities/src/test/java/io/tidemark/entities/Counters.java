@@ -103,13 +103,14 @@ public final class Counters {
     return polling()
         .alias("an answer of " + entity)
         .ignoreExceptionsInstanceOf(CompletionException.class)
-        .until(
-            () ->
-                AskPattern.<Ask, Reply>ask(
-                        refOf(from, entity), Ask::new, Duration.ofMillis(200), from.scheduler())
-                    .toCompletableFuture()
-                    .join(),
-            Objects::nonNull);
+        .until(() -> askOnce(from, entity, Duration.ofMillis(200)), Objects::nonNull);
+  }
+
+  /** Sends a single request, which fails if it is lost with a node. */
+  public static Reply askOnce(ActorSystem<?> from, String entity, Duration timeout) {
+    return AskPattern.<Ask, Reply>ask(refOf(from, entity), Ask::new, timeout, from.scheduler())
+        .toCompletableFuture()
+        .join();
   }
 
   public static Map<String, Reply> askAll(ActorSystem<?> from) {

@@ -4,6 +4,7 @@ import static io.tidemark.entities.Counters.LONG_TIMEOUTS;
 import static io.tidemark.entities.Counters.SETTINGS;
 import static io.tidemark.entities.Counters.ask;
 import static io.tidemark.entities.Counters.askAll;
+import static io.tidemark.entities.Counters.askOnce;
 import static io.tidemark.entities.Counters.assertReplaced;
 import static io.tidemark.entities.Counters.await;
 import static io.tidemark.entities.Counters.awaitRegions;
@@ -30,6 +31,7 @@ import io.tidemark.entities.Counters;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
@@ -145,8 +147,10 @@ class FastFailoverTest {
         Cluster.get(unready).manager().tell(Join.create(ready.address()));
         awaitUp(unready);
 
+        // A retry would succeed in any case, as soon as the rejected node has shut down.
         for (int shard = 0; shard < 100; shard++) {
-          assertEquals(uidOf(ready), ask(ready, "later-" + shard).node());
+          assertEquals(
+              uidOf(ready), askOnce(ready, "later-" + shard, Duration.ofMinutes(1)).node());
         }
       } finally {
         unready.terminate();
