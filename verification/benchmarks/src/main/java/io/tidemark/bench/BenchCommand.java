@@ -7,6 +7,7 @@ import io.tidemark.bench.overload.OverloadCommand;
 import io.tidemark.bench.recovery.CatchUpCommand;
 import io.tidemark.bench.recovery.EntityFailoverCommand;
 import io.tidemark.bench.recovery.FailoverCommand;
+import io.tidemark.bench.start.StartCommand;
 import io.tidemark.bench.topics.BackupBenchCommand;
 import io.tidemark.bench.topics.CompactionCommand;
 import io.tidemark.bench.topics.FeatureCostCommand;
@@ -55,6 +56,7 @@ import picocli.CommandLine.Command;
       BackupBenchCommand.class,
       FeatureCostCommand.class,
       IdleClusterCommand.class,
+      StartCommand.class,
       RemotingCommand.class,
       BudgetCommand.class,
       PartitionScaleCommand.class

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.concurrent.Callable;
 
 /**
  * Runs a benchmark as often as {@code --runs} specifies, each time on a new cluster, and prints the
@@ -37,13 +38,33 @@ public final class BenchmarkRunner {
       Benchmark benchmark)
       throws Exception {
     ProgressBar progress = ProgressBar.onStandardError();
+    return repeat(
+        options,
+        parameters,
+        progress,
+        () -> BenchCluster.run(options, settings, progress, benchmark));
+  }
+
+  /** Runs a benchmark that starts its own processes, and returns the exit code. */
+  public static int executeWithoutCluster(
+      ClusterOptions options, Map<String, Object> parameters, Callable<RunResults> run)
+      throws Exception {
+    return repeat(options, parameters, ProgressBar.onStandardError(), run);
+  }
+
+  private static int repeat(
+      ClusterOptions options,
+      Map<String, Object> parameters,
+      ProgressBar progress,
+      Callable<RunResults> run)
+      throws Exception {
     describeMachine(options);
     List<RunResults> all = new ArrayList<>();
     for (int i = 1; i <= options.runs(); i++) {
       if (options.runs() > 1) {
         progress.printMessage("run " + i + " of " + options.runs());
       }
-      all.add(BenchCluster.run(options, settings, progress, benchmark));
+      all.add(run.call());
       progress.endLine();
     }
     BenchmarkReport report = new BenchmarkReport(options.name(), parameters, all);
