@@ -29,7 +29,7 @@ public final class PlainCounterApplication {
       akka.remote.artery.canonical { hostname = "127.0.0.1", port = %1$s }
       akka.remote.artery.bind.bind-timeout = 60 s
       akka.logger-startup-timeout = 60 s
-      akka.cluster.seed-nodes = ["akka://shop@127.0.0.1:%1$s"]
+      akka.cluster.seed-nodes = ["%2$s://shop@127.0.0.1:%1$s"]
       akka.cluster.downing-provider-class = "akka.cluster.sbr.SplitBrainResolverProvider"
       akka.persistence.journal.plugin = "akka.persistence.journal.inmem"
       akka.persistence.journal.inmem.test-serialization = on

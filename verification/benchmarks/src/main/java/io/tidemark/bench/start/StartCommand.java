@@ -2,6 +2,7 @@ package io.tidemark.bench.start;
 
 import static java.util.stream.Collectors.joining;
 
+import akka.Done;
 import io.tidemark.bench.harness.BenchmarkRunner;
 import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.RunResults;
@@ -39,6 +40,9 @@ public final class StartCommand implements Callable<Integer> {
   private static final String OPTIONAL_AND_TIDEMARK_JARS =
       OPTIONAL_JARS + "|tidemark-(?!benchmarks).*";
 
+  /** The protocol in an actor system's address, which is the last part of the root package. */
+  private static final String PROTOCOL = Done.class.getPackageName().replaceAll(".*\\.", "");
+
   private record StartTime(double seconds, double cpuSeconds) {}
 
   @Mixin private ClusterOptions options;
@@ -71,7 +75,8 @@ public final class StartCommand implements Callable<Integer> {
     Path directory = Files.createTempDirectory(options.parent(), "tidemark-bench");
     try {
       Files.writeString(
-          directory.resolve("application.conf"), settings.formatted(FreePorts.find(1).get(0)));
+          directory.resolve("application.conf"),
+          settings.formatted(FreePorts.find(1).get(0), PROTOCOL));
       List<String> command = new ArrayList<>();
       command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
       command.addAll(options.nodeOptions());

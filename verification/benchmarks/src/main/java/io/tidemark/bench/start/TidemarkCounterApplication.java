@@ -8,14 +8,14 @@ import io.tidemark.machines.Machines;
 
 /** Runs the README's counter on a new single node, and prints its first reply. */
 public final class TidemarkCounterApplication {
-  /** The README's configuration, with placeholders for the port. */
+  /** The README's configuration, with placeholders for the port and the protocol. */
   static final String SETTINGS =
       """
       include required(classpath("tidemark-node.conf"))
       include required(classpath("tidemark-journal.conf"))
       include required(classpath("entity-failover.conf"))
       akka.remote.artery.canonical { hostname = "127.0.0.1", port = %1$s }
-      akka.cluster.seed-nodes = ["akka://shop@127.0.0.1:%1$s"]
+      akka.cluster.seed-nodes = ["%2$s://shop@127.0.0.1:%1$s"]
       tidemark.broker.id = 1
       tidemark.controller.voters = ["127.0.0.1:%1$s"]
       tidemark.controller.single-node-bootstrap-delay = 0 s
