@@ -50,8 +50,10 @@ public final class TicketPod {
     BoxOffice office = new BoxOffice(system);
     serveUsers(system, office, config.getInt("tickets.port"));
 
-    // The probes' port opens last, so that the pod is never ready before it can serve its users.
     TidemarkManagement.start(system).toCompletableFuture().join();
+
+    // This comes last, so that the pod is never ready before it can serve its users.
+    node.markApplicationStarted();
   }
 
   private static void serveUsers(ActorSystem<?> system, BoxOffice office, int port)

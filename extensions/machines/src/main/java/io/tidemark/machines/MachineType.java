@@ -277,9 +277,12 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Sets the version of this type's code, which is 1 by default. Raise it whenever you change an
-   * event handler or add a class of event. Tidemark cannot see that a handler has changed, so
-   * replicas that run different releases could otherwise compute different states.
+   * Sets the version of this type's code, which is 1 by default. Raise it when you add a class of
+   * event or a list.
+   *
+   * <p>A higher version does not allow you to change what an event handler does with stored events,
+   * because replaying them would change states that clients have already seen. New behaviour needs
+   * a new class of event. See also {@link SchemaChange#allowStateChanges}.
    *
    * <p>Use {@link Effects#version} to find out when all replicas can apply a new class of event.
    *
@@ -287,7 +290,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    *     schema change
    */
   public MachineType<E, S> withVersion(int version) {
-    requireAtLeast(handlers.schemaHistory().version(), version, "version");
+    requireAtLeast(settings.compatibility().sameClassesSince(), version, "version");
     return with(settings.withVersion(version));
   }
 
@@ -299,6 +302,11 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    */
   public MachineType<E, S> withSchemaChange(SchemaChange change) {
     return with(handlers.withSchemaHistory(handlers.schemaHistory().plus(change.steps)))
+        .with(
+            settings.withCompatibility(
+                settings
+                    .compatibility()
+                    .afterSchemaChange(change.version, change.allowsStateChanges)))
         .withVersion(Math.max(settings.version(), change.version));
   }
 
@@ -342,6 +350,11 @@ public final class MachineType<E, S> extends ReceiverType<S> {
    */
   public String topic() {
     return TopicName.MACHINES + name;
+  }
+
+  /** Returns this type as a node runs it if an operator has turned its release check off. */
+  MachineType<E, S> withoutReleaseCheck() {
+    return with(settings.withCompatibility(settings.compatibility().withoutEnforcement()));
   }
 
   Storage storage() {

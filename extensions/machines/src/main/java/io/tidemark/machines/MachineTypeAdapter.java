@@ -379,4 +379,11 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   public boolean matchesSnapshot(S state, Payload snapshot) {
     return equality.areEqual(state, restore(snapshot));
   }
+
+  @Override
+  public boolean matchesSnapshotInAnyOrder(S state, Payload snapshot) {
+    return StructuralEquality.ANY_ORDER
+        .withConverters(converters())
+        .areEqual(state, restore(snapshot));
+  }
 }

@@ -20,13 +20,16 @@ import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.ConfiguredTimerCrashGuard;
 import io.tidemark.machines.internal.ExternalCallExecutor;
 import io.tidemark.machines.internal.ExternalCallShutdown;
 import io.tidemark.machines.internal.ExternalSessions;
+import io.tidemark.machines.internal.MachineSettingsCheck;
 import io.tidemark.machines.internal.MachineTypeLogic;
 import io.tidemark.machines.internal.core.MachineHost;
+import io.tidemark.machines.internal.core.model.ReleaseCompatibility;
 import io.tidemark.machines.internal.core.timers.ExternalCallAttempts;
 import io.tidemark.machines.internal.core.timers.TimerCrashGuard;
 import java.time.Duration;
@@ -218,11 +221,25 @@ public final class Machines implements Extension {
     return new ParkedWork(type, clientForTopic.apply(TopicName.MACHINES + type)::submit, timeout);
   }
 
+  /** Turns the type's release check off if an operator has asked for that. */
+  private <E, S> MachineType<E, S> applySkipSetting(MachineType<E, S> type) {
+    if (!MachineSettingsCheck.typesWithoutReleaseCheck(system.settings().config())
+        .contains(type.name())) {
+      return type;
+    }
+    EscapingLogger.of(Machines.class)
+        .warn(
+            "This node becomes ready even if its release changes confirmed states of the state machine type '{}'. Remove the type from {} after this deployment",
+            type.name(),
+            ReleaseCompatibility.SKIP_SETTING);
+    return type.withoutReleaseCheck();
+  }
+
   /**
    * Creates the client for a type and, on a node, declares its topic and hosts its state machines.
    */
   private <E, S> MachineSet<E, S> startType(MachineType<E, S> type, ExternalCalls calls) {
-    MachineTypeLogic<S> logic = type.createLogic(calls, codecContext);
+    MachineTypeLogic<S> logic = applySkipSetting(type).createLogic(calls, codecContext);
     if (standbys == null) {
       return new MachineSet<>(system, logic, clientForTopic.apply(type.topic()), null, timeout);
     }

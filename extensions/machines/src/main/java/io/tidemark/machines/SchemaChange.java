@@ -40,8 +40,10 @@ public final class SchemaChange {
 
   final int version;
   final List<SchemaChangeStep> steps;
+  final boolean allowsStateChanges;
 
-  private SchemaChange(int version, List<SchemaChangeStep> steps) {
+  private SchemaChange(int version, List<SchemaChangeStep> steps, boolean allowsStateChanges) {
+    this.allowsStateChanges = allowsStateChanges;
     this.version = version;
     this.steps = steps;
   }
@@ -58,7 +60,7 @@ public final class SchemaChange {
       throw new IllegalArgumentException(
           "schema change to version " + version + "; allowed: from 2");
     }
-    return new SchemaChange(version, List.of());
+    return new SchemaChange(version, List.of(), /* allowsStateChanges= */ false);
   }
 
   /**
@@ -144,7 +146,22 @@ public final class SchemaChange {
     return withStep(new SchemaChangeStep.EmptyState(version, former.getClass(), former));
   }
 
+  /**
+   * Declares that this version's event handlers deliberately compute other states from stored
+   * events than earlier versions did. Without this declaration, a node that finds such a difference
+   * does not become ready.
+   *
+   * <p><b>States that clients have already seen will change, and not uniformly.</b> Only the events
+   * since a state machine's last snapshot are replayed with the new handlers, and that may be all,
+   * some or none of its events. To change behaviour, prefer a new event class. To correct wrong
+   * states, prefer a command that persists a correcting event.
+   */
+  public SchemaChange allowStateChanges() {
+    return new SchemaChange(version, steps, /* allowsStateChanges= */ true);
+  }
+
   private SchemaChange withStep(SchemaChangeStep step) {
-    return new SchemaChange(version, Stream.concat(steps.stream(), Stream.of(step)).toList());
+    return new SchemaChange(
+        version, Stream.concat(steps.stream(), Stream.of(step)).toList(), allowsStateChanges);
   }
 }

@@ -44,7 +44,7 @@ class LockLimitsTest {
                   case "committedVersion" -> 1;
                   case "peers" -> List.of();
                   case "openMemoryAccount" -> memory.open((MemoryCategory) args[0], "locks");
-                  case "isCaughtUp" -> true;
+                  case "isCaughtUp", "isLoaded" -> true;
                   case "pausesSideEffects", "isBacklogged" -> false;
                   case "maxBytes" -> 1 << 20;
                   case "nowNanos", "timestamp", "appliedOffset" -> 0L;

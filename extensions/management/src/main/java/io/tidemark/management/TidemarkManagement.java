@@ -26,6 +26,9 @@ import java.util.concurrent.CompletionStage;
  * TidemarkManagement.start(system)
  *     .thenAccept(management -> log.info("Management port: {}", management.port()));
  * }</pre>
+ *
+ * <p>The health check {@code /ready} fails until the application has called {@code
+ * Tidemark.markApplicationStarted}.
  */
 public final class TidemarkManagement {
   private static final String HTTP_SETTINGS_PREFIX = "akka.management.http.";

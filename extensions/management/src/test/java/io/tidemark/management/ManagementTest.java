@@ -358,6 +358,7 @@ class ManagementTest {
   @BeforeEach
   void openManagementPort() {
     AkkaManagement.get(Adapter.toClassic(TIDEMARK.node(3))).start().toCompletableFuture().join();
+    Tidemark.get(TIDEMARK.node(3)).markApplicationStarted();
   }
 
   private static void awaitStatus(String path, int status) {

@@ -93,7 +93,7 @@ final class MachineType[E, S] private (val asJava: machines.MachineType[E, S]) {
   def withIdempotencyRetention(retention: FiniteDuration): MachineType[E, S] =
     new MachineType(asJava.withIdempotencyRetention(retention))
 
-  /** Sets the version of this type's code. Raise it after changing an event handler, or the replicas may diverge. */
+  /** Sets the version of this type's code. Raise it when you add an event class. A stored event must keep its meaning. */
   def withVersion(version: Int): MachineType[E, S] = new MachineType(asJava.withVersion(version))
 
   /** Declares how the stored classes differ from those of the previous version. */

@@ -40,6 +40,13 @@ final class SchemaChange private (val asJava: machines.SchemaChange) {
    */
   def changeEmptyState(former: Any): SchemaChange = new SchemaChange(asJava.changeEmptyState(former))
 
+  /**
+   * Declares that the event handlers deliberately compute other states from stored events than
+   * earlier versions did. States that clients have already seen will change, so prefer a new event
+   * class.
+   */
+  def allowStateChanges(): SchemaChange = new SchemaChange(asJava.allowStateChanges())
+
   private def of[T](implicit tag: ClassTag[T]): Class[T] = tag.runtimeClass.asInstanceOf[Class[T]]
 }
 

@@ -27,6 +27,9 @@ final class Tidemark private (val asJava: io.tidemark.cluster.Tidemark) {
   /** Completes when the node has become ready to serve requests. */
   def whenReady: Future[Done] = asJava.whenReady.future
 
+  /** Tells the node that the application has finished starting. The health check `/ready` fails until then. */
+  def markApplicationStarted(): Unit = asJava.markApplicationStarted()
+
   /** Completes with the reason when the node cannot continue. */
   def whenFailed: Future[io.tidemark.common.NodeFailure] = asJava.whenFailed.future
 

@@ -141,8 +141,7 @@ public final class TidemarkAdmin {
    * it is empty, and its revisions continue above all earlier revisions.
    *
    * <p>Fails as long as any registered node has started the type, even if that node is down. First
-   * deploy a release without the type, which lists it in {@code tidemark.retired-machine-types}.
-   * The type that implements locks cannot be removed.
+   * deploy a release without the type. The type that implements locks cannot be removed.
    *
    * <p>Also fails while the type has parked messages, undelivered messages or results for other
    * types, or events that an outbox has not published. To find them, this method reads the type's

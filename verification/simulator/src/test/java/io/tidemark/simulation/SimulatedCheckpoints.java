@@ -26,7 +26,8 @@ public final class SimulatedCheckpoints implements CheckpointStore {
   }
 
   public static StateCheckpoint withOrigin(StateCheckpoint content, StateCheckpoint.Origin origin) {
-    return new StateCheckpoint(origin, content.fields(), content.bulk(), content.indexes());
+    return new StateCheckpoint(
+        origin, content.fields(), content.bulk(), content.sample(), content.indexes());
   }
 
   @Override

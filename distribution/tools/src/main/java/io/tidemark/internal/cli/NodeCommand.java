@@ -202,6 +202,7 @@ final class NodeCommand implements Callable<Integer> {
               });
       // Even a node without a management port must report to the other nodes' dashboards.
       NodeReporter.get(system);
+      Tidemark.get(system).markApplicationStarted();
       if (managementPort != 0) {
         int port = TidemarkManagement.start(system).toCompletableFuture().join().port();
         EscapingPrinter.out()

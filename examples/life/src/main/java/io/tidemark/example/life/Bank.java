@@ -130,6 +130,7 @@ public final class Bank {
         });
     http.setExecutor(Executors.newFixedThreadPool(4));
     http.start();
+    node.markApplicationStarted();
   }
 
   /**

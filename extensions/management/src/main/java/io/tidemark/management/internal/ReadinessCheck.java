@@ -18,6 +18,7 @@ public final class ReadinessCheck implements Supplier<CompletionStage<Boolean>> 
 
   public ReadinessCheck(ActorSystem system) {
     this.node = Node.of(Tidemark.get(system).system());
+    node.readiness().requireApplicationStart();
   }
 
   @Override

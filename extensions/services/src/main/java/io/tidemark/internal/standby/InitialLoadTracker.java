@@ -10,6 +10,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
 /**
@@ -41,6 +42,7 @@ public final class InitialLoadTracker {
   private final int brokerId;
   private final ToLongFunction<PartitionId> logEndOffset;
   private final ToLongFunction<PartitionId> appliedOffset;
+  private final Predicate<PartitionId> isCheckingRelease;
   private Map<PartitionId, Progress> progress = Map.of();
 
   /**
@@ -50,14 +52,17 @@ public final class InitialLoadTracker {
    *     running
    * @param appliedOffset returns the offset that the local standby has applied, or −1 while it is
    *     not running
+   * @param isCheckingRelease returns whether the local standby has yet to finish its release check
    */
   public InitialLoadTracker(
       int brokerId,
       ToLongFunction<PartitionId> logEndOffset,
-      ToLongFunction<PartitionId> appliedOffset) {
+      ToLongFunction<PartitionId> appliedOffset,
+      Predicate<PartitionId> isCheckingRelease) {
     this.brokerId = brokerId;
     this.logEndOffset = logEndOffset;
     this.appliedOffset = appliedOffset;
+    this.isCheckingRelease = isCheckingRelease;
   }
 
   /**
@@ -77,7 +82,7 @@ public final class InitialLoadTracker {
         Progress current = currentProgress(id, nowNanos);
         updated.put(id, current);
         isDone &=
-            current.appliedOffset() >= current.targetOffset()
+            (current.appliedOffset() >= current.targetOffset() && !isCheckingRelease.test(id))
                 || nowNanos - current.lastProgressNanos() >= STALL_TIMEOUT_NANOS;
       }
     }

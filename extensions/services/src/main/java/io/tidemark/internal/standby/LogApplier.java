@@ -208,10 +208,14 @@ final class LogApplier
     loader = null;
     checkpoints.invalidate();
     if (reason != null) {
-      sender.info(
-          "Broker %s reads the whole log of %s instead of its checkpoint, because %s",
-          sender.self, sender.image().nameOf(partition), reason);
+      logFullReplay(reason);
     }
+  }
+
+  private void logFullReplay(String reason) {
+    sender.info(
+        "Broker %s reads the whole log of %s instead of its checkpoint, because %s",
+        sender.self, sender.image().nameOf(partition), reason);
   }
 
   @Override
@@ -221,15 +225,13 @@ final class LogApplier
       return;
     }
     try {
-      CheckpointReader in = new CheckpointReader(checkpoint);
-      runtimeRecords.restoreCheckpoint(in.fields.readBytes());
-      state.readCheckpoint(in);
-      in.requireEnd();
-      appliedOffset = checkpoint.origin().offset();
-      appliedEpoch = checkpoint.origin().leaderEpoch();
-      completeAtOffset = compaction.highWatermark();
-      minTombstonesRemovedBelow = 0;
-      checkpoints.markRestored(appliedOffset);
+      if (checkpoint.origin().schema().equals(state.checkpointSchema())) {
+        restoreState(checkpoint, compaction);
+      } else {
+        logFullReplay("it was written by code with another version or other classes");
+        checkpoints.markOutdated(checkpoint.origin().offset());
+      }
+      state.readStateSample(checkpoint.sample());
       checkpoints.updateCompactionProgress(compaction);
     } catch (RuntimeException e) {
       // A checkpoint is only a cache. Part of it may have been loaded, so the state is replaced.
@@ -240,6 +242,18 @@ final class LogApplier
       warn("%s, so it reads the whole log instead: %.300s".formatted(reason, e));
       markForRebuild(reason);
     }
+  }
+
+  private void restoreState(StateCheckpoint checkpoint, FetchResponse.Cleaned compaction) {
+    CheckpointReader in = new CheckpointReader(checkpoint);
+    runtimeRecords.restoreCheckpoint(in.fields.readBytes());
+    state.readCheckpoint(in);
+    in.requireEnd();
+    appliedOffset = checkpoint.origin().offset();
+    appliedEpoch = checkpoint.origin().leaderEpoch();
+    completeAtOffset = compaction.highWatermark();
+    minTombstonesRemovedBelow = 0;
+    checkpoints.markRestored(appliedOffset);
   }
 
   /**
@@ -476,7 +490,14 @@ final class LogApplier
   }
 
   @Override
-  public boolean isComplete() {
+  public boolean canBeSaved() {
+    // The stored checkpoint has the previous release's states. Replacing them would let a faulty
+    // release pass at its second start, and would make the rollback fail instead.
+    return isComplete() && state.releaseCheckStatus() == ReleaseCheckStatus.PASSED;
+  }
+
+  /** Returns whether the state is valid and has applied the whole compacted part of the log. */
+  boolean isComplete() {
     return loader == null && appliedOffset >= completeAtOffset && rebuildReason == null;
   }
 
@@ -528,12 +549,8 @@ final class LogApplier
     return caughtUp && isComplete();
   }
 
-  /**
-   * Returns whether this replica could lead without first applying a backlog. Reaching the local
-   * high watermark proves that only while the replica is in the ISR, because its own log may
-   * otherwise be empty or far behind.
-   */
-  boolean isLoaded() {
+  @Override
+  public boolean isLoaded() {
     return hasCaughtUpInSync && isCaughtUp();
   }
 

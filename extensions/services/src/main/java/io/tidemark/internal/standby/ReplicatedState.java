@@ -188,6 +188,21 @@ public interface ReplicatedState {
    */
   void readCheckpoint(CheckpointReader in);
 
+  /**
+   * Receives the sample of states in a checkpoint that matches the log, before any record is
+   * applied. This is also called if the rest of the checkpoint is ignored because of its {@link
+   * #checkpointSchema}.
+   */
+  default void readStateSample(ByteBuffer sample) {}
+
+  /**
+   * Returns whether this release computes the same states as the previous release. Until the check
+   * has passed, the node is not ready, and the previous release's checkpoint is not replaced.
+   */
+  default ReleaseCheckStatus releaseCheckStatus() {
+    return ReleaseCheckStatus.PASSED;
+  }
+
   /** Estimates the heap that {@link #writeCheckpoint} takes for its copies. */
   default long checkpointBytes() {
     return 0;

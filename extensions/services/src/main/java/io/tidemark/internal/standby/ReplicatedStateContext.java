@@ -46,6 +46,13 @@ public interface ReplicatedStateContext {
   boolean isCaughtUp();
 
   /**
+   * Returns whether this replica could lead without first applying a backlog. Reaching the local
+   * high watermark proves that only while the replica is in the ISR, because its own log may
+   * otherwise be empty or far behind.
+   */
+  boolean isLoaded();
+
+  /**
    * Returns the size limit for a query's result, and for a command's records and reply together.
    * Count a record with {@code RecordBatchBuilder.maxBytesForRecord}.
    */

@@ -518,6 +518,7 @@ public final class Standby implements CoordinatorCore {
             setup.partition(),
             isRunningCommands,
             isReadyToLead,
+            applier.state.releaseCheckStatus(),
             applier.state.mayRunExternalCalls(),
             applier.appliedOffset(),
             applier.runtimeRecords.sessions.size(),

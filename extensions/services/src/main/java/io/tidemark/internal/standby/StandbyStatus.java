@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * @param leads whether this replica is the partition's leader and is ready to run commands
  * @param loaded whether the state is healthy and has caught up with the log, so that this replica
  *     could take over as leader at once
+ * @param releaseCheck whether this release computes the same states as the previous release
  * @param mayRunExternalCalls whether state machines on this replica may have external calls in
  *     progress
  * @param appliedOffset all records below this offset are applied
@@ -23,6 +24,7 @@ public record StandbyStatus(
     PartitionId partition,
     boolean leads,
     boolean loaded,
+    ReleaseCheckStatus releaseCheck,
     boolean mayRunExternalCalls,
     long appliedOffset,
     int sessions,

@@ -14,6 +14,7 @@ import java.util.List;
 public final class CheckpointWriter {
   public final FieldWriter fields = new FieldWriter();
   public final FieldWriter bulk = new FieldWriter();
+  public final FieldWriter sample = new FieldWriter();
   private final List<StreamIndex> indexes = new ArrayList<>();
   private final List<Runnable> deferred = new ArrayList<>();
 
@@ -41,6 +42,7 @@ public final class CheckpointWriter {
    */
   public StateCheckpoint finish(StateCheckpoint.Origin origin) {
     deferred.forEach(Runnable::run);
-    return new StateCheckpoint(origin, fields.toBuffer(), bulk.toBuffer(), indexes);
+    return new StateCheckpoint(
+        origin, fields.toBuffer(), bulk.toBuffer(), sample.toBuffer(), indexes);
   }
 }

@@ -24,11 +24,17 @@ import java.util.zip.CheckedOutputStream;
  *     {@code bulk}, because decoding can make it twenty times as large
  * @param bulk the encoded data that grows with the number of entities or state machines, such as
  *     lists of IDs
+ * @param sample the states of some state machines, with which the next release of the application
+ *     compares its own. It is the only part that is read by code with another schema
  * @param indexes the hash tables that map each key to its latest record
  */
 public record StateCheckpoint(
-    Origin origin, ByteBuffer fields, ByteBuffer bulk, List<StreamIndex> indexes) {
-  private static final int VERSION = 2;
+    Origin origin,
+    ByteBuffer fields,
+    ByteBuffer bulk,
+    ByteBuffer sample,
+    List<StreamIndex> indexes) {
+  private static final int VERSION = 3;
   private static final int MAX_INDEXES = 16;
   private static final int CHUNK_BYTES = 64 << 10;
 
@@ -54,7 +60,7 @@ public record StateCheckpoint(
     out.writeUTF(origin.schema());
     out.writeLong(origin.offset());
     out.writeInt(origin.leaderEpoch());
-    for (ByteBuffer section : List.of(fields, bulk)) {
+    for (ByteBuffer section : List.of(fields, bulk, sample)) {
       out.writeInt(section.remaining());
       Channels.newChannel(out).write(section.duplicate());
     }
@@ -95,7 +101,9 @@ public record StateCheckpoint(
     }
     ByteBuffer fields = readSection(in, fieldBytes);
     ByteBuffer bulk = readSection(in, readCount(in, inputBytes - fieldBytes));
-    long entriesLeft = (inputBytes - fieldBytes - bulk.remaining()) / StreamIndex.ENTRY_BYTES;
+    long bytesLeft = inputBytes - fieldBytes - bulk.remaining();
+    ByteBuffer sample = readSection(in, readCount(in, bytesLeft));
+    long entriesLeft = (bytesLeft - sample.remaining()) / StreamIndex.ENTRY_BYTES;
     List<StreamIndex> indexes = new ArrayList<>();
     for (int remaining = readCount(in, MAX_INDEXES); remaining > 0; remaining--) {
       int entries = readCount(in, entriesLeft);
@@ -106,7 +114,7 @@ public record StateCheckpoint(
     if (in.readInt() != computedChecksum) {
       throw new IOException("its checksum does not match");
     }
-    return new StateCheckpoint(origin, fields, bulk, indexes);
+    return new StateCheckpoint(origin, fields, bulk, sample, indexes);
   }
 
   /**

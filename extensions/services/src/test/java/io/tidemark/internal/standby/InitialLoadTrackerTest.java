@@ -1,6 +1,5 @@
 package io.tidemark.internal.standby;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -9,7 +8,6 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
-import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -18,7 +16,9 @@ class InitialLoadTrackerTest {
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
   private long end = 100;
   private long applied = -1;
-  private final InitialLoadTracker load = new InitialLoadTracker(1, id -> end, id -> applied);
+  private boolean isCheckingRelease;
+  private final InitialLoadTracker load =
+      new InitialLoadTracker(1, id -> end, id -> applied, id -> isCheckingRelease);
 
   private void declare(String topic, int node) {
     cluster.request(
@@ -58,37 +58,15 @@ class InitialLoadTrackerTest {
     assertTrue(isDone(0));
   }
 
-  private List<String> missingOn(int node, Set<String> hosted, String... retired) {
-    return MissingMachineTypes.find(node, cluster.image, hosted, Set.of(retired));
-  }
-
-  private void restart(int node) {
-    cluster.reportCrash(node);
-    cluster.restart(node, 2, true);
-  }
-
   @Test
-  void after_a_restart_a_state_machine_type_is_reported_missing_until_it_is_started_or_retired() {
+  void the_initial_load_waits_for_the_release_check_after_all_records_are_applied() {
     declare(TopicName.LOCKS, 1);
-    declare(TopicName.MACHINES + "map.prices", 1);
-    declare(TopicName.JOURNAL, 1);
-    restart(1);
+    applied = 100;
+    isCheckingRelease = true;
+    assertFalse(isDone(0, TopicName.LOCKS));
 
-    assertEquals(List.of("locks", "map.prices"), missingOn(1, Set.of()));
-    assertEquals(List.of(), missingOn(1, Set.of(TopicName.LOCKS), "map.prices"));
-    assertEquals(List.of(), missingOn(2, Set.of()));
-  }
-
-  @Test
-  void a_state_machine_type_stays_missing_on_a_node_when_another_node_restarts_and_declares_it() {
-    declare(TopicName.LOCKS, 1);
-    declare(TopicName.LOCKS, 2);
-    restart(1);
-    restart(2);
-    declare(TopicName.LOCKS, 2);
-
-    assertEquals(List.of("locks"), missingOn(1, Set.of()));
-    assertEquals(2, cluster.image.hosting(TopicName.LOCKS).hosts().size());
+    isCheckingRelease = false;
+    assertTrue(isDone(1, TopicName.LOCKS));
   }
 
   @Test

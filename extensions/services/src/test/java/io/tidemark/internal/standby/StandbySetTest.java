@@ -92,6 +92,7 @@ class StandbySetTest {
         partition,
         leads,
         /* loaded= */ true,
+        ReleaseCheckStatus.PASSED,
         /* mayRunExternalCalls= */ leads,
         /* appliedOffset= */ 0,
         /* sessions= */ 0,

@@ -36,6 +36,7 @@ class StreamIndexTest {
             new StateCheckpoint.Origin("log", "schema", 1, 2),
             ByteBuffer.wrap(fields),
             ByteBuffer.allocate(2),
+            ByteBuffer.allocate(3),
             List.of(index))
         .write(out);
     return out.toByteArray();

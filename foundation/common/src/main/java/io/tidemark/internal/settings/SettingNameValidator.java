@@ -54,7 +54,6 @@ public final class SettingNameValidator {
   private static final Map<String, String> MODULES =
       Map.ofEntries(
           Map.entry("tidemark.groups", "tidemark-services"),
-          Map.entry("tidemark.retired-machine-types", "tidemark-services"),
           Map.entry("tidemark.backup", "tidemark-backup"),
           Map.entry("tidemark.restore", "tidemark-backup"),
           Map.entry("tidemark.backup-dispatcher", "tidemark-backup"),

@@ -80,7 +80,6 @@ public final class StateTopicChanges {
     List<Host> hosts = new ArrayList<>(image.hostsOf(name));
     if (!hosts.contains(host)) {
       hosts.add(host);
-      hosts.addAll(formerHostsBesides(host, name, image));
       StateMachineHosts before = image.hosting(name);
       StateMachineHosts after =
           new StateMachineHosts(before.removals(), newer(before.newest(), host.retention()), hosts);
@@ -91,19 +90,6 @@ public final class StateTopicChanges {
       }
     }
     return DONE;
-  }
-
-  /**
-   * Returns the exited processes of other nodes that have not started the type again. Forgetting
-   * them would make a node with a broken release ready as soon as any other node restarts. Their
-   * retention times are dropped, because no code needs them any more.
-   */
-  private static List<Host> formerHostsBesides(Host starting, String topic, MetadataImage image) {
-    return image.hosting(topic).hosts().stream()
-        .filter(it -> it.brokerId() != starting.brokerId() && !image.isRegistered(it))
-        .filter(it -> image.brokers().containsKey(it.brokerId()))
-        .map(it -> new Host(it.brokerId(), it.incarnation(), DeclaredRetention.NONE))
-        .toList();
   }
 
   /**
@@ -217,7 +203,7 @@ public final class StateTopicChanges {
     if (hosts.isEmpty()) {
       return null;
     }
-    return "the nodes %s have started it. Restart them without it, and with its name in tidemark.retired-machine-types, or remove those that are gone for good"
+    return "the nodes %s have started it. Restart them without it, or remove those that are gone for good"
         .formatted(hosts);
   }
 }

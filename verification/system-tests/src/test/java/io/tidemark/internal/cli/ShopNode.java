@@ -64,6 +64,8 @@ public final class ShopNode {
     Tidemark node = Tidemark.get(system);
     node.joinCluster(system::terminate);
     TidemarkManagement.start(system);
+    // The tests wait for /ready before they create the topic that this method waits for.
+    node.markApplicationStarted();
     // Three nodes cannot drain one that has topics with three replicas, so these come later.
     Polling.await("the topic of orders", Duration.ofHours(1))
         .pollInterval(Duration.ofMillis(200))

@@ -19,6 +19,7 @@ import com.fasterxml.jackson.databind.JsonSerializer;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.module.SimpleModule;
+import io.tidemark.cluster.Tidemark;
 import io.tidemark.internal.cli.local.TemporaryDirectories;
 import io.tidemark.jvm.ProjectTree;
 import io.tidemark.management.TidemarkManagement;
@@ -175,7 +176,11 @@ class TutorialGrowsTest {
 
     @Override
     public Service createExtension(ExtendedActorSystem system) {
-      Runnable open = () -> TidemarkManagement.start(Adapter.toTyped(system));
+      Runnable open =
+          () -> {
+            TidemarkManagement.start(Adapter.toTyped(system));
+            Tidemark.get(system).markApplicationStarted();
+          };
       // The callback runs on a thread of Akka's cluster, which the start would block for seconds.
       Cluster.get(system).registerOnMemberUp((Runnable) new Thread(open)::start);
       return this;

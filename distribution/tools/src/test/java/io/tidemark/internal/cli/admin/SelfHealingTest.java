@@ -95,6 +95,7 @@ public class SelfHealingTest {
       NodeReporter.get(cluster.node(id));
     }
     for (int id : ids) {
+      Tidemark.get(cluster.node(id)).markApplicationStarted();
       ReadinessCheck check = new ReadinessCheck(cluster.node(id).classicSystem());
       cluster.awaitAssert(() -> assertTrue(await(check.get()), "node " + id + " is not ready"));
     }

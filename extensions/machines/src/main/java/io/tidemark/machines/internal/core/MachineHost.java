@@ -6,6 +6,7 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.standby.ReleaseCheckStatus;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
@@ -397,7 +398,21 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public boolean isHealthy() {
-    return parts.handoff.isFitToLead() && (executor != null || !store.hasUnchecked());
+    ReleaseCheckStatus check = releaseCheckStatus();
+    // A leader that is still checking stays, because all replicas may have just restarted.
+    boolean isReleaseTrusted =
+        executor == null ? check == ReleaseCheckStatus.PASSED : check != ReleaseCheckStatus.FAILED;
+    return parts.handoff.isFitToLead() && isReleaseTrusted;
+  }
+
+  @Override
+  public ReleaseCheckStatus releaseCheckStatus() {
+    return store.releaseCheckStatus();
+  }
+
+  @Override
+  public void readStateSample(ByteBuffer sample) {
+    store.readStateSample(sample);
   }
 
   @Override
@@ -468,7 +483,7 @@ public final class MachineHost<S> implements ReplicatedState {
             + parts.outgoingMessages.size();
     // A growing buffer can be twice as large as its content.
     return CHECKPOINT_ENTRY_BYTES * entries
-        + 2 * (parts.keys.heapBytes() + parts.lists.heapBytes());
+        + 2 * (parts.keys.heapBytes() + parts.lists.heapBytes() + store.sampleBytes());
   }
 
   /**

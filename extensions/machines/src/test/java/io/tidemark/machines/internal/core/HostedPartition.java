@@ -18,6 +18,8 @@ import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.standby.TimeSlice;
+import io.tidemark.internal.stream.CheckpointWriter;
+import io.tidemark.internal.stream.StateCheckpoint;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeAccess;
@@ -64,6 +66,17 @@ public final class HostedPartition<S> {
 
   /** Another process loads the committed records, and leads. */
   public void lead(MachineType<?, S> type) {
+    lead(type, null);
+  }
+
+  /** Like {@link #lead(MachineType)}, after a graceful shutdown that leaves a sample of states. */
+  void leadAfterShutdown(MachineType<?, S> type) {
+    CheckpointWriter checkpoint = new CheckpointWriter();
+    host.writeCheckpoint(checkpoint);
+    lead(type, checkpoint.finish(new StateCheckpoint.Origin("", "", applied, 0)).sample());
+  }
+
+  private void lead(MachineType<?, S> type, ByteBuffer stateSample) {
     reads.clear();
     end = applied;
     log.tailMap(end).clear();
@@ -74,6 +87,9 @@ public final class HostedPartition<S> {
             new Class<?>[] {ReplicatedStateContext.class, ReplicatedStateLog.class},
             (proxy, method, it) -> handlePortCall(method.getName(), it));
     host = new MachineHost<>(logic, (ReplicatedStateContext) ports, new UUID(1, 2));
+    if (stateSample != null) {
+      host.readStateSample(stateSample);
+    }
     log.values().forEach(it -> host.apply(it, null));
     host.becomeLeader((ReplicatedStateLog) ports);
   }
@@ -87,7 +103,7 @@ public final class HostedPartition<S> {
       case "uncommittedBytes" -> (end - applied) << 16;
       case "committedVersion" -> committedVersion;
       case "maxBytes" -> 1 << 20;
-      case "isCaughtUp" -> true;
+      case "isCaughtUp", "isLoaded" -> true;
       case "isBacklogged", "pausesSideEffects" -> false;
       case "peers" -> List.of();
       case "image" -> MetadataImage.EMPTY;

@@ -5,15 +5,9 @@ import io.tidemark.internal.coordinator.group.GroupSettings;
 import io.tidemark.internal.settings.SettingsCheck;
 import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
-import java.util.Set;
 
-/**
- * The settings of a node's {@link Services}.
- *
- * @param retiredMachineTypes the state machine types that this node may have run before, but that
- *     its readiness does not wait for
- */
-record ServicesSettings(GroupSettings groups, Set<String> retiredMachineTypes) {
+/** The settings of a node's {@link Services}. */
+record ServicesSettings(GroupSettings groups) {
   /** Reports a wrong setting before the node has started anything. */
   static final class Check implements SettingsCheck {
     @Override
@@ -32,10 +26,6 @@ record ServicesSettings(GroupSettings groups, Set<String> retiredMachineTypes) {
     long offsetsRetentionMs =
         reader.getMillis(
             "tidemark.groups.offsets-retention", Duration.ofMinutes(1), Duration.ofDays(36_500));
-    return new ServicesSettings(
-        GroupSettings.DEFAULT.withOffsetsRetention(offsetsRetentionMs),
-        Set.copyOf(
-            reader.getStringList(
-                "tidemark.retired-machine-types", "a list of names of state machine types")));
+    return new ServicesSettings(GroupSettings.DEFAULT.withOffsetsRetention(offsetsRetentionMs));
   }
 }

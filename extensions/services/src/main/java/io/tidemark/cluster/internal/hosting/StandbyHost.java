@@ -23,7 +23,7 @@ import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.standby.InitialLoadTracker;
-import io.tidemark.internal.standby.MissingMachineTypes;
+import io.tidemark.internal.standby.ReleaseCheckStatus;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.Standby;
@@ -40,7 +40,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
-import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -119,7 +118,8 @@ public final class StandbyHost implements NodeObserver {
         new InitialLoadTracker(
             node.brokerId(),
             it -> node.localReplicas().status(it, null, false).endOffset(),
-            this::appliedOffset);
+            this::appliedOffset,
+            this::isCheckingRelease);
     node.localReplicas().setLoadedPartitions(this::loadedPartitions);
     node.localReplicas().setPartitionsWithExternalCalls(this::partitionsWithExternalCalls);
   }
@@ -292,12 +292,6 @@ public final class StandbyHost implements NodeObserver {
     return initialLoad.isDone(standbySet.image(), hostedTopics.keySet(), System.nanoTime());
   }
 
-  /** Returns the state machine types that ran on this node before, and that it has not started. */
-  public synchronized List<String> missingTypes(Set<String> retiredTypes) {
-    return MissingMachineTypes.find(
-        node.brokerId(), standbySet.image(), hostedTopics.keySet(), retiredTypes);
-  }
-
   /**
    * Describes a state machine type that was started with a wrong number of partitions. {@link
    * #host} cannot reject such a type before the node has registered.
@@ -315,9 +309,26 @@ public final class StandbyHost implements NodeObserver {
    * reported any.
    */
   private long appliedOffset(PartitionId partition) {
-    RunningStandby standby = runningStandbys.get(partition);
-    StandbyStatus status = standby == null ? null : standby.lastStatus().get();
+    StandbyStatus status = lastStatusOf(partition);
     return status == null ? -1 : status.appliedOffset();
+  }
+
+  private boolean isCheckingRelease(PartitionId partition) {
+    StandbyStatus status = lastStatusOf(partition);
+    return status == null || status.releaseCheck() == ReleaseCheckStatus.RUNNING;
+  }
+
+  private @Nullable StandbyStatus lastStatusOf(PartitionId partition) {
+    RunningStandby standby = runningStandbys.get(partition);
+    return standby == null ? null : standby.lastStatus().get();
+  }
+
+  /** Returns a state machine type whose stored states this release would change, if any. */
+  public Optional<String> findTypeThatFailedReleaseCheck() {
+    return status().stream()
+        .filter(it -> it.releaseCheck() == ReleaseCheckStatus.FAILED)
+        .map(it -> it.topic().substring(TopicName.MACHINES.length()))
+        .findFirst();
   }
 
   /** Returns the partitions whose local standbys have caught up enough to take over as leader. */

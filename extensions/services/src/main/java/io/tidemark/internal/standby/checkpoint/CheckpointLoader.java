@@ -39,11 +39,11 @@ public final class CheckpointLoader {
 
   /** The empty state that waits for the checkpoint. */
   public interface Target {
-    /** Identifies this state's log and schema, which the stored checkpoint must match. */
+    /** Identifies this state's log, which the stored checkpoint must match. */
     StateCheckpoint.Origin origin();
 
     /**
-     * Fills the state from a checkpoint that matches the log.
+     * Fills the state from a checkpoint that matches the log, but may have another schema.
      *
      * @param compaction how far the log has been compacted
      */
@@ -100,16 +100,14 @@ public final class CheckpointLoader {
   }
 
   /**
-   * Keeps the checkpoint from disk for further checks if it belongs to this log and this code.
-   * Otherwise the whole log is replayed.
+   * Keeps the checkpoint from disk for further checks if it belongs to this log. Otherwise the
+   * whole log is replayed.
    */
   private void handleCheckpointRead(Optional<StateCheckpoint> stored) {
     if (stored.isEmpty()) {
       target.startWithoutCheckpoint(null);
     } else if (!stored.get().origin().log().equals(target.origin().log())) {
       target.startWithoutCheckpoint("it belongs to another log, or precedes an unclean election");
-    } else if (!stored.get().origin().schema().equals(target.origin().schema())) {
-      target.startWithoutCheckpoint("it was written by code with another version or other classes");
     } else {
       candidate = stored.get();
       isStepInProgress = false;

@@ -57,10 +57,10 @@ public final class CheckpointScheduler {
     long appliedOffset();
 
     /**
-     * Returns whether the state is valid and has applied the whole compacted part of the log. Until
-     * then, it may be inconsistent.
+     * Returns whether the state may replace the stored checkpoint. Among other things, it must have
+     * applied the whole compacted part of the log, because it may be inconsistent until then.
      */
-    boolean isComplete();
+    boolean canBeSaved();
 
     /** Returns whether the state is complete and has recently reached the high watermark. */
     boolean isCaughtUp();
@@ -110,6 +110,14 @@ public final class CheckpointScheduler {
   /** Records the offset of the checkpoint from which the state was loaded. */
   public void markRestored(long offset) {
     storedOffset = offset;
+  }
+
+  /**
+   * Records the offset of a stored checkpoint that another release has written. The checkpoint
+   * stays until it is replaced, which is worthwhile even if the log does not grow.
+   */
+  public void markOutdated(long offset) {
+    storedOffset = Math.max(1, offset - 1);
   }
 
   /**
@@ -185,7 +193,7 @@ public final class CheckpointScheduler {
     }
     if (isInvalid || sender.nowNanos() >= deleteAtNanos) {
       delete(store);
-    } else if (!state.isComplete()
+    } else if (!state.canBeSaved()
         || state.appliedOffset() <= storedOffset
         || state.appliedOffset() < compactedToOffset) {
       removeStopCallback().run();

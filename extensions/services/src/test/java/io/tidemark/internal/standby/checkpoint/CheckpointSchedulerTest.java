@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 /** When a checkpoint must not be written, and what follows a failed write or deletion. */
 class CheckpointSchedulerTest {
   private record State(
-      long appliedOffset, boolean isComplete, boolean isCaughtUp, long checkpointBytes)
+      long appliedOffset, boolean canBeSaved, boolean isCaughtUp, long checkpointBytes)
       implements CheckpointScheduler.Source {
     @Override
     public Supplier<StateCheckpoint> capture() {
@@ -28,19 +28,19 @@ class CheckpointSchedulerTest {
     }
 
     State withApplied(long offset) {
-      return new State(offset, isComplete, isCaughtUp, checkpointBytes);
+      return new State(offset, canBeSaved, isCaughtUp, checkpointBytes);
     }
 
     State incomplete() {
-      return new State(appliedOffset, /* isComplete= */ false, isCaughtUp, checkpointBytes);
+      return new State(appliedOffset, /* canBeSaved= */ false, isCaughtUp, checkpointBytes);
     }
 
     State notCaughtUp() {
-      return new State(appliedOffset, isComplete, /* isCaughtUp= */ false, checkpointBytes);
+      return new State(appliedOffset, canBeSaved, /* isCaughtUp= */ false, checkpointBytes);
     }
 
     State withCheckpointBytes(long bytes) {
-      return new State(appliedOffset, isComplete, isCaughtUp, bytes);
+      return new State(appliedOffset, canBeSaved, isCaughtUp, bytes);
     }
   }
 
@@ -66,7 +66,7 @@ class CheckpointSchedulerTest {
   private static final State READY =
       new State(
           /* appliedOffset= */ 10,
-          /* isComplete= */ true,
+          /* canBeSaved= */ true,
           /* isCaughtUp= */ true,
           /* checkpointBytes= */ 50);
 

@@ -16,8 +16,7 @@ import java.util.UUID;
  * @param newest the longest retention times that the highest version of the type has ever declared.
  *     They are kept so that neither a rollback nor an outage shortens retention
  * @param hosts the node processes that have started the type, each with its declared times. A
- *     node's last such process stays listed after it has exited, so that the node knows after a
- *     restart which types it has run. Its times count only until this record next changes
+ *     process that has exited stays listed until this record next changes
  */
 public record StateMachineHosts(int removals, DeclaredRetention newest, List<Host> hosts) {
   public static final StateMachineHosts NONE =
@@ -41,11 +40,6 @@ public record StateMachineHosts(int removals, DeclaredRetention newest, List<Hos
 
   public StateMachineHosts {
     hosts = List.copyOf(hosts);
-  }
-
-  /** Returns whether this or an earlier process of the node has started the type. */
-  public boolean hasRunOn(int brokerId) {
-    return hosts.stream().anyMatch(it -> it.brokerId() == brokerId);
   }
 
   /**

@@ -193,4 +193,9 @@ public interface MachineLogic<S> {
 
   /** Returns whether the state that is serialized in the snapshot equals the given state. */
   boolean matchesSnapshot(S state, Payload snapshot);
+
+  /** Like {@link #matchesSnapshot}, but the order of sets and maps never counts. */
+  default boolean matchesSnapshotInAnyOrder(S state, Payload snapshot) {
+    return matchesSnapshot(state, snapshot);
+  }
 }

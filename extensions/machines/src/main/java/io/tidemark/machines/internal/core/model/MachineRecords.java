@@ -8,6 +8,7 @@ import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.record.encoding.Varint;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -27,6 +28,9 @@ public final class MachineRecords {
   public static final int RECORD_OVERHEAD_BYTES = 100;
 
   private static final String SNAPSHOT_HEADER = "tidemark.snapshot";
+
+  /** The header with {@link SnapshotPart#sameClassesSince} in decimal. It is left out for 1. */
+  private static final String SCHEMA_HEADER = "tidemark.schema";
 
   /** The headers of a timer's record, which has no predecessor but can be read back by offset. */
   public static final List<Header> STANDALONE_HEADERS =
@@ -51,8 +55,13 @@ public final class MachineRecords {
    */
   public static final char SNAPSHOT_END = 'e';
 
-  /** The header of a snapshot's record. */
-  public record SnapshotPart(char kind, String type) {
+  /**
+   * The headers of a snapshot's record.
+   *
+   * @param sameClassesSince the version of the writer's last schema change, from which an older
+   *     release learns whether it should have computed the same state
+   */
+  public record SnapshotPart(char kind, String type, int sameClassesSince) {
     /** Returns whether this release can read this kind of snapshot record. */
     public boolean hasKnownKind() {
       return kind == SNAPSHOT_WHOLE
@@ -148,8 +157,12 @@ public final class MachineRecords {
    */
   public static List<Header> snapshotHeaders(
       StreamLinkHeader link, SnapshotPart part, long keepFromOffset) {
-    return link.headers(
-        keepFromOffset, new Header(SNAPSHOT_HEADER, key(part.kind() + part.type())));
+    List<Header> headers = new ArrayList<>(link.headers(keepFromOffset));
+    headers.add(new Header(SNAPSHOT_HEADER, key(part.kind() + part.type())));
+    if (part.sameClassesSince() > 1) {
+      headers.add(new Header(SCHEMA_HEADER, key(String.valueOf(part.sameClassesSince()))));
+    }
+    return headers;
   }
 
   /** Returns the event in a record, or null if the record is not an event. */
@@ -161,7 +174,12 @@ public final class MachineRecords {
   /** Returns a record's snapshot header, or null if the record is not part of a snapshot. */
   public static @Nullable SnapshotPart snapshotPartOf(List<Header> headers) {
     String text = findHeaderText(headers, SNAPSHOT_HEADER);
-    return text == null ? null : new SnapshotPart(text.charAt(0), text.substring(1));
+    if (text == null) {
+      return null;
+    }
+    String schema = findHeaderText(headers, SCHEMA_HEADER);
+    return new SnapshotPart(
+        text.charAt(0), text.substring(1), schema == null ? 1 : Integer.parseInt(schema));
   }
 
   private static @Nullable String findHeaderText(List<Header> headers, String name) {

@@ -16,6 +16,7 @@ import static java.util.concurrent.TimeUnit.DAYS;
  *     size are serialized on another thread
  * @param keyHashBits how many bits of each idempotency key's hash are indexed. Simulations use few
  *     bits to provoke collisions
+ * @param compatibility which earlier versions must have computed the same states as this one
  */
 public record MachineSettings(
     int version,
@@ -23,7 +24,8 @@ public record MachineSettings(
     long idempotencyMs,
     int snapshotBytes,
     int chunkBytes,
-    int keyHashBits) {
+    int keyHashBits,
+    ReleaseCompatibility compatibility) {
   /** The bits that the index of idempotency keys keeps: 12 select a bucket, and 32 are stored. */
   public static final int MAX_KEY_HASH_BITS = 44;
 
@@ -34,30 +36,89 @@ public record MachineSettings(
           /* idempotencyMs= */ DAYS.toMillis(1),
           /* snapshotBytes= */ 4 << 10,
           /* chunkBytes= */ 128 << 10,
-          MAX_KEY_HASH_BITS);
+          MAX_KEY_HASH_BITS,
+          ReleaseCompatibility.WITH_ALL_VERSIONS);
 
   public MachineSettings withVersion(int newVersion) {
     return new MachineSettings(
-        newVersion, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes, keyHashBits);
+        newVersion,
+        maxInMemory,
+        idempotencyMs,
+        snapshotBytes,
+        chunkBytes,
+        keyHashBits,
+        compatibility);
   }
 
   public MachineSettings withMaxInMemory(int newMaxInMemory) {
     return new MachineSettings(
-        version, newMaxInMemory, idempotencyMs, snapshotBytes, chunkBytes, keyHashBits);
+        version,
+        newMaxInMemory,
+        idempotencyMs,
+        snapshotBytes,
+        chunkBytes,
+        keyHashBits,
+        compatibility);
   }
 
   public MachineSettings withIdempotencyMs(long newIdempotencyMs) {
     return new MachineSettings(
-        version, maxInMemory, newIdempotencyMs, snapshotBytes, chunkBytes, keyHashBits);
+        version,
+        maxInMemory,
+        newIdempotencyMs,
+        snapshotBytes,
+        chunkBytes,
+        keyHashBits,
+        compatibility);
   }
 
   public MachineSettings withKeyHashBits(int newKeyHashBits) {
     return new MachineSettings(
-        version, maxInMemory, idempotencyMs, snapshotBytes, chunkBytes, newKeyHashBits);
+        version,
+        maxInMemory,
+        idempotencyMs,
+        snapshotBytes,
+        chunkBytes,
+        newKeyHashBits,
+        compatibility);
   }
 
   public MachineSettings withSnapshots(int newSnapshotBytes, int newChunkBytes) {
     return new MachineSettings(
-        version, maxInMemory, idempotencyMs, newSnapshotBytes, newChunkBytes, keyHashBits);
+        version,
+        maxInMemory,
+        idempotencyMs,
+        newSnapshotBytes,
+        newChunkBytes,
+        keyHashBits,
+        compatibility);
+  }
+
+  public MachineSettings withCompatibility(ReleaseCompatibility newCompatibility) {
+    return new MachineSettings(
+        version,
+        maxInMemory,
+        idempotencyMs,
+        snapshotBytes,
+        chunkBytes,
+        keyHashBits,
+        newCompatibility);
+  }
+
+  /**
+   * Returns whether replaying events must give the states that the other version computed. For a
+   * newer version, the answer is no, because its declarations are unknown here.
+   */
+  public boolean expectsSameStatesAs(int otherVersion) {
+    return isOwnOrEarlierVersionSince(compatibility.sameStatesSince(), otherVersion);
+  }
+
+  /** Like {@link #expectsSameStatesAs}, but the states must also have the same hashes. */
+  public boolean expectsSameFingerprintsAs(int otherVersion) {
+    return isOwnOrEarlierVersionSince(compatibility.sameClassesSince(), otherVersion);
+  }
+
+  private boolean isOwnOrEarlierVersionSince(int oldestVersion, int otherVersion) {
+    return otherVersion == version || (oldestVersion <= otherVersion && otherVersion < version);
   }
 }

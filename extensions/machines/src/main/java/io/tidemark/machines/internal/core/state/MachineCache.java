@@ -78,6 +78,10 @@ final class MachineCache<S> {
     return List.copyOf(machines.keySet());
   }
 
+  long heapBytes() {
+    return memory.bytes();
+  }
+
   int size() {
     return machines.size();
   }

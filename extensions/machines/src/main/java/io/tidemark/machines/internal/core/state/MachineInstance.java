@@ -6,6 +6,7 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.machines.internal.core.model.MachineFailure;
 import io.tidemark.machines.internal.core.model.MachineLogic;
 import io.tidemark.machines.internal.core.model.MachineRecords;
+import io.tidemark.machines.internal.core.model.MachineSettings;
 import io.tidemark.machines.internal.core.model.MachineState;
 import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.machines.internal.reflect.HeapSizeEstimator;
@@ -20,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If a record is missing or an event handler throws, the instance drops its state and remembers
  * the reason (its fault), rather than serve wrong data. It does the same if the state's hash
- * differs from the hash that the leader stored with the event, provided that both nodes declare the
- * same version of the state machine type. The next readable snapshot makes the state machine
- * available again (M15).
+ * differs from the hash that the leader stored with the event, unless the leader ran a newer
+ * version of the state machine type, or one from before a schema change. The next readable snapshot
+ * makes the state machine available again (M15).
  */
 final class MachineInstance<S> {
   /** A snapshot, and the state that this replica had when it was taken (M16). */
@@ -50,6 +51,10 @@ final class MachineInstance<S> {
   }
 
   private record Event(Payload payload, MachineRecords.StateCheck check, long offset) {}
+
+  /** What to do about a state that differs from the confirmed state. */
+  static final String DIVERGENCE_ADVICE =
+      "Event handlers must be deterministic, and a stored event must keep its meaning. If you have changed a handler, restore it, and use a new event class for the new behaviour. If you have changed the state's fields, declare a SchemaChange. If confirmed states are meant to change, declare SchemaChange.allowStateChanges";
 
   /** The heap overhead of a cached state machine, without the application's state. */
   private static final int OVERHEAD_BYTES = 240;
@@ -152,6 +157,12 @@ final class MachineInstance<S> {
     current = current.withPositionAndState(current.offset(), current.sequenceNumber(), null);
   }
 
+  /** Drops the state because it is not the state that the leader confirmed. */
+  void markDiverged(String reason) {
+    hasDiverged |= fault == null;
+    markUnavailable(reason);
+  }
+
   /**
    * Applies a committed record. If that completes a snapshot which the caller should compare with
    * this replica's state, returns the snapshot, and otherwise null.
@@ -196,8 +207,8 @@ final class MachineInstance<S> {
   }
 
   /**
-   * Runs the event handler, and compares the new state's hash with the leader's if both run the
-   * same version. An unavailable state machine skips the event.
+   * Runs the event handler, and compares the new state's hash with the leader's if the two must be
+   * equal. An unavailable state machine skips the event.
    */
   private void applyEvent(Payload event, MachineRecords.StateCheck check, long offset) {
     if (fault != null) {
@@ -213,15 +224,12 @@ final class MachineInstance<S> {
     }
     if (check.version() != logic.settings().version()) {
       current = current.withOtherVersion(check.version());
-    } else if (check.fingerprint() != current.fingerprint()) {
-      hasDiverged = true;
-      markUnavailable(
-          "its state after the event %s at offset %s differed from the leader's. Event handlers must be deterministic. If you have changed one, or the fields of %s, raise the type's version above %s with withVersion"
-              .formatted(
-                  event.type(),
-                  offset,
-                  current.requireState().getClass().getSimpleName(),
-                  check.version()));
+    }
+    if (check.fingerprint() != current.fingerprint()
+        && logic.settings().expectsSameFingerprintsAs(check.version())) {
+      markDiverged(
+          "its state after the event %s at offset %s differed from the leader's, which ran version %s. %s"
+              .formatted(event.type(), offset, check.version(), DIVERGENCE_ADVICE));
     }
   }
 
@@ -246,28 +254,34 @@ final class MachineInstance<S> {
     if (kind == MachineRecords.SNAPSHOT_CHUNK) {
       return null;
     }
-    return completeSnapshot(partialSnapshot, part.type(), record.offset());
+    return completeSnapshot(partialSnapshot, part, record.offset());
   }
 
   /**
-   * Returns a complete snapshot for comparison with this replica's state. If that state is
-   * unavailable or stems from another version's events, this method instead replaces it with the
-   * snapshot and returns null.
+   * Returns a complete snapshot for comparison with this replica's state, or null if the two may
+   * differ. If that state is unavailable or stems from another version's events, the snapshot
+   * replaces it, as it would after a restart.
    */
   private @Nullable Snapshot<S> completeSnapshot(
-      PartialSnapshot<S> partial, String type, long offset) {
+      PartialSnapshot<S> partial, MachineRecords.SnapshotPart lastPart, long offset) {
     partialSnapshot = null;
-    Snapshot<S> snapshot = new Snapshot<>(partial.stateAtBegin(), type, partial.chunks());
-    // Compare only if this version wrote all the events. Another version may legitimately compute a
-    // different state, so its snapshot is adopted below, as it would be after a restart.
-    if (fault == null && current.otherVersion() == 0) {
+    Snapshot<S> snapshot =
+        new Snapshot<>(partial.stateAtBegin(), lastPart.type(), partial.chunks());
+    MachineSettings settings = logic.settings();
+    int otherVersion = current.otherVersion();
+    // The states may differ if one release has declared that, or if only the writer knows of a
+    // schema change, which may have dropped a field.
+    boolean isComparable =
+        fault == null
+            && lastPart.sameClassesSince() <= settings.version()
+            && (otherVersion == 0 || otherVersion >= settings.compatibility().sameStatesSince());
+    if (isComparable && otherVersion == 0) {
       current =
           current.withSizes(
               current.eventBytes() - partial.stateAtBegin().eventBytes(), snapshot.bytes());
       return snapshot;
     }
     try {
-
       setState(
           MachineFailure.runGuarded(
                   () ->
@@ -283,7 +297,8 @@ final class MachineInstance<S> {
       fault = null;
       hasDiverged = false;
       markUnavailable("its snapshot at offset %s cannot be read".formatted(offset), e);
+      return null;
     }
-    return null;
+    return isComparable ? snapshot : null;
   }
 }

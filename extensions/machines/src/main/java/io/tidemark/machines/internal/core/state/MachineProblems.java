@@ -62,6 +62,11 @@ public final class MachineProblems {
     }
   }
 
+  /** Returns why the state machine is unavailable, or null if no fault is known. */
+  @Nullable String faultOf(String machineId) {
+    return faults.get(machineId);
+  }
+
   boolean hasFault(String machineId) {
     return faults.containsKey(machineId);
   }

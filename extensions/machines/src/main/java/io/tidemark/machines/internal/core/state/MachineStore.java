@@ -7,6 +7,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReleaseCheckStatus;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
@@ -18,6 +19,7 @@ import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.MachineState;
 import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.machines.internal.core.model.RequiredCapability;
+import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.Iterator;
@@ -46,7 +48,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
 
   /**
    * Limits the background comparisons of a state with the leader's snapshot, because each keeps a
-   * whole snapshot in memory.
+   * whole snapshot in memory. Further comparisons run on the partition's own thread.
    */
   private static final int MAX_COMPARISONS = 2;
 
@@ -68,6 +70,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   private final MachineProblems problems;
   private final MachineLoader loader;
   private final UncheckedMachines unchecked;
+  private final ReleaseCheck<S> releaseCheck;
   private final StateMutationDetector<S> mutationDetector;
 
   private final MachineCache<S> cache;
@@ -107,6 +110,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     this.indexMemory = context.openMemoryAccount(MemoryCategory.INDEXES);
     this.loader = new MachineLoader(context, this::headOf, this);
     this.unchecked = new UncheckedMachines(loader, machineId -> headOf(machineId).offset() >= 0);
+    this.releaseCheck = new ReleaseCheck<>(logic, context, this, problems);
   }
 
   /**
@@ -350,11 +354,14 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
       evictExcess();
     }
     problems.setFault(instance.currentState().id(), instance.fault());
-    if (snapshot != null
-        && snapshot.chunks().size() == 1
-        && snapshot.bytes() <= MAX_INLINE_COMPARISON_BYTES) {
+    if (snapshot == null) {
+      return;
+    }
+    boolean isSmall =
+        snapshot.chunks().size() == 1 && snapshot.bytes() <= MAX_INLINE_COMPARISON_BYTES;
+    if (isSmall || runningComparisons == MAX_COMPARISONS) {
       handleComparisonResult(instance, record.offset(), findDifference(snapshot));
-    } else if (snapshot != null && runningComparisons < MAX_COMPARISONS) {
+    } else {
       runningComparisons++;
       long offset = record.offset();
       context.offload(
@@ -369,6 +376,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   private void reportIfDiverged(MachineInstance<S> instance) {
     if (instance.hasDiverged()) {
       divergences++;
+      releaseCheck.handleDiverged(instance.currentState().id());
       problems.addNote(
           instance.currentState().id(), requireNonNull(instance.fault(), "divergence is a fault"));
     }
@@ -385,7 +393,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
           MachineFailure.runGuarded(() -> logic.matchesSnapshot(localState, snapshot.payload()));
       return matches
           ? null
-          : "check that its event handlers are deterministic, and its state immutable";
+          : "check that its event handlers are deterministic and the same on all nodes, and its state immutable";
     } catch (MachineFailure e) {
       return e.getMessage();
     }
@@ -405,9 +413,16 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
           "its state differed from the leader's snapshot at offset %s, and is loaded again: %s"
               .formatted(offset, difference));
       if (!isLeader && cache.get(machineId) == instance) {
-        evict(machineId);
-        loader.start(machineId, null);
+        reload(machineId);
       }
+    }
+  }
+
+  /** Computes a cached state machine's state from the log again. */
+  void reload(String machineId) {
+    if (cache.get(machineId) != null) {
+      evict(machineId);
+      loader.start(machineId, null);
     }
   }
 
@@ -464,7 +479,13 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   @Override
   public void handleLoaded(String machineId, Collection<Record> records) {
     MachineInstance<S> instance = new MachineInstance<>(logic, empty, empty.stateOf(machineId));
-    records.forEach(instance::apply);
+    for (Record record : records) {
+      instance.apply(record);
+      String difference = releaseCheck.findDifferenceAt(machineId, record.offset());
+      if (difference != null) {
+        instance.markDiverged(difference);
+      }
+    }
     if (!problems.hasFault(machineId)) {
       reportIfDiverged(instance);
     }
@@ -531,6 +552,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     if (context.isCaughtUp()) {
       unchecked.loadMore();
     }
+    releaseCheck.handleTimePassed();
     Iterator<Map.Entry<String, Long>> retries = loadRetryAtNanos.entrySet().iterator();
     while (retries.hasNext()) {
       Map.Entry<String, Long> retry = retries.next();
@@ -568,18 +590,36 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
    * Returns whether this restarted replica must still load some state machines to find out whether
    * its release can read them.
    */
-  public boolean hasUnchecked() {
+  boolean hasUnchecked() {
     return !unchecked.isEmpty();
   }
 
-  /** Saves all state machines as passivated, so that a checkpoint contains none of their states. */
+  public ReleaseCheckStatus releaseCheckStatus() {
+    return releaseCheck.status();
+  }
+
+  /** Estimates the heap that the states in a checkpoint's sample take. */
+  public long sampleBytes() {
+    return Math.min(cache.heapBytes(), StateSample.MAX_BYTES);
+  }
+
+  /** Hands the states that the previous process has sampled to the release check. */
+  public void readStateSample(ByteBuffer bytes) {
+    StateSample sample = StateSample.read(bytes);
+    releaseCheck.setSample(sample);
+    // Only cached states are sampled, so the next sample would otherwise lack these if they idle.
+    sample.entries().forEach(it -> unchecked.add(it.machineId()));
+  }
+
+  /** Saves all state machines as passivated, and a sample of their states for the next release. */
   public void writeCheckpoint(CheckpointWriter out) {
     StreamIndex savedIndex = out.addIndex(index);
     List<MachineState<S>> cached = cache.states();
     out.defer(() -> cached.forEach(it -> addToIndex(savedIndex, it)));
+    out.defer(() -> StateSample.of(cached, logic).write(out.sample));
     out.fields.writeVarlong(lastDeletionOffset);
     empty.writeCheckpoint(out);
-    unchecked.writeCheckpoint(out, problems.idsWithFaults());
+    UncheckedMachines.writeCheckpoint(out, problems.idsWithFaults());
   }
 
   public void readCheckpoint(CheckpointReader in) {

@@ -149,7 +149,9 @@ public final class MachineWriter<S> {
   private void appendSnapshotPart(
       MachineState<S> before, char kind, Payload part, long keepFromOffset) {
     StreamLinkHeader link = new StreamLinkHeader(before.offset(), before.sequenceNumber());
-    MachineRecords.SnapshotPart header = new MachineRecords.SnapshotPart(kind, part.type());
+    MachineRecords.SnapshotPart header =
+        new MachineRecords.SnapshotPart(
+            kind, part.type(), logic.settings().compatibility().sameClassesSince());
     append(
         before.withPositionAndState(log.nextOffset(), before.sequenceNumber(), before.state()),
         part.bytes(),

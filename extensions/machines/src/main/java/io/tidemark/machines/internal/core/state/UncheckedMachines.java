@@ -6,7 +6,6 @@ import io.tidemark.internal.stream.CheckpointWriter;
 import java.util.LinkedHashSet;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * Tracks the state machines that a restarted replica must load to find out whether the running
@@ -14,9 +13,10 @@ import java.util.stream.Stream;
  * local file that saves replaying the whole log, and so would notice unreadable data only when the
  * data is needed.
  *
- * <p>The check covers the state machines that were unreadable before the restart, and those with
- * records after the checkpoint, which a newer release may have written. At most 10,000 are tracked,
- * and any others are checked when they are next used.
+ * <p>The check covers the state machines that were unreadable before the restart, those in the
+ * checkpoint's {@link StateSample}, and those with records after the checkpoint, which a newer
+ * release may have written. At most 10,000 are tracked, and any others are checked when they are
+ * next used.
  */
 final class UncheckedMachines {
   private static final int MAX_IDS = 10_000;
@@ -67,17 +67,9 @@ final class UncheckedMachines {
     }
   }
 
-  /**
-   * Saves the IDs of the unreadable and the still unchecked state machines, so that they are
-   * checked after the next restart.
-   */
-  void writeCheckpoint(CheckpointWriter out, Set<String> unreadableIds) {
-    // The filter also keeps the IDs of deleted state machines out of the file.
-    Stream<String> uncheckedIds =
-        Stream.concat(loadingIds.stream(), waitingIds.stream()).filter(isPassivated);
-    out.bulk.writeList(
-        Stream.concat(unreadableIds.stream(), uncheckedIds).limit(MAX_IDS).toList(),
-        FieldWriter::writeString);
+  /** Saves the IDs of the unreadable state machines, to be checked after the next restart. */
+  static void writeCheckpoint(CheckpointWriter out, Set<String> unreadableIds) {
+    out.bulk.writeList(unreadableIds.stream().limit(MAX_IDS).toList(), FieldWriter::writeString);
   }
 
   void readCheckpoint(CheckpointReader in) {

@@ -118,7 +118,7 @@ class MachineInstanceTest {
                   case "committedVersion" -> 1;
                   case "hosting" -> StateMachineHosts.NONE;
                   case "peers" -> List.of();
-                  case "isCaughtUp" -> true;
+                  case "isCaughtUp", "isLoaded" -> true;
                   case "maxBytes" -> 1 << 20;
                   case "openMemoryAccount" ->
                       MemoryBudget.unlimited().open((MemoryCategory) it[0], "test");
@@ -161,7 +161,7 @@ class MachineInstanceTest {
     return apply(
         value,
         MachineRecords.snapshotHeaders(
-            link(), new MachineRecords.SnapshotPart(kind, "text"), next));
+            link(), new MachineRecords.SnapshotPart(kind, "text", 1), next));
   }
 
   /** Null if the follower sends the client to the leader. */

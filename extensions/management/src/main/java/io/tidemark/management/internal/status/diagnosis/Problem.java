@@ -117,7 +117,7 @@ public record Problem(
     UNDER_MIN_ISR(Severity.CRITICAL, "Bring back the missing replicas. Producers retry meanwhile."),
     MACHINES_NOT_STARTED(
         Severity.WARNING,
-        "Start the type on each node, with Machines.init. If it is no longer used, list it in tidemark.retired-machine-types, and run 'tidemark remove-machine-type' when no node runs it."),
+        "Start the type on each node, with Machines.init. If it is no longer used, run 'tidemark remove-machine-type' when no node runs it."),
     MACHINES_BLOCKED(
         Severity.WARNING,
         "A handler or a serializer does not return. Take a thread dump, and restart the node."),

@@ -1,0 +1,209 @@
+package io.tidemark.machines.internal.core.state;
+
+import static java.util.Objects.requireNonNull;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.ReleaseCheckStatus;
+import io.tidemark.internal.standby.ReplicatedStateContext;
+import io.tidemark.internal.stream.StreamHead;
+import io.tidemark.machines.internal.core.model.MachineFailure;
+import io.tidemark.machines.internal.core.model.MachineLogic;
+import io.tidemark.machines.internal.core.model.MachineRecords;
+import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.core.model.ReleaseCompatibility;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds out whether the release that a replica starts with would change confirmed states (M27).
+ *
+ * <p>A state is rebuilt by replaying the events since its last snapshot. If a release changes an
+ * event handler, a confirmed balance of 100 can therefore become 101, and Tidemark cannot see the
+ * change in the code. This class looks at the results instead. It replays each state machine of the
+ * previous process's {@link StateSample} up to the sampled offset, and compares the whole states. A
+ * replica that has crashed or has an empty disk may have no sample, so the check also fails if a
+ * state machine that is loaded during the start differs from the hashes in its events (M16).
+ *
+ * <p>Invariant: the status changes only once. A failure is final even if the leader repairs the
+ * affected state machines, because they are only examples of what the release would change.
+ */
+final class ReleaseCheck<S> implements MachineLoader.Receiver {
+  private static final int MAX_DIVERGED_IDS = 10_000;
+
+  /** Says that a state machine does not have its confirmed state after the record at the offset. */
+  private record Difference(long offset, String description) {}
+
+  private final MachineLogic<S> logic;
+  private final ReplicatedStateContext context;
+  private final MachineStore<S> store;
+  private final MachineProblems problems;
+  private final MachineLoader loader;
+  private final Map<String, StateSample.Entry> uncompared = new LinkedHashMap<>();
+  private final Map<String, Difference> differences = new HashMap<>();
+
+  /** The state machines that have diverged, but that a later snapshot may have repaired. */
+  private final Set<String> divergedIds = new LinkedHashSet<>();
+
+  private ReleaseCheckStatus status = ReleaseCheckStatus.RUNNING;
+  private int sampleVersion;
+
+  ReleaseCheck(
+      MachineLogic<S> logic,
+      ReplicatedStateContext context,
+      MachineStore<S> store,
+      MachineProblems problems) {
+    this.logic = logic;
+    this.context = context;
+    this.store = store;
+    this.problems = problems;
+    this.loader = new MachineLoader(context, this::sampledHeadOf, this);
+  }
+
+  private StreamHead sampledHeadOf(String machineId) {
+    StateSample.Entry entry = uncompared.get(machineId);
+    return entry == null ? StreamHead.NONE : new StreamHead(entry.storedBytes(), entry.offset());
+  }
+
+  ReleaseCheckStatus status() {
+    return status;
+  }
+
+  /**
+   * Accepts the previous process's sample, unless this release has declared that states change, or
+   * is a rollback to a lower version, which cannot know what the higher version has declared.
+   */
+  void setSample(StateSample sample) {
+    if (isEnforced() && logic.settings().expectsSameStatesAs(sample.version())) {
+      sampleVersion = sample.version();
+      sample.entries().forEach(it -> uncompared.put(it.machineId(), it));
+    }
+  }
+
+  private boolean isEnforced() {
+    return logic.settings().compatibility().isEnforced();
+  }
+
+  /** Notes a state machine whose state differs from the hash in one of its events. */
+  void handleDiverged(String machineId) {
+    if (status == ReleaseCheckStatus.RUNNING
+        && isEnforced()
+        && divergedIds.size() < MAX_DIVERGED_IDS) {
+      divergedIds.add(machineId);
+    }
+  }
+
+  /** Continues the check once the replica has caught up with its log. */
+  void handleTimePassed() {
+    loader.handleTimePassed();
+    if (status != ReleaseCheckStatus.RUNNING || !context.isCaughtUp()) {
+      return;
+    }
+    List.copyOf(uncompared.keySet()).forEach(it -> loader.start(it, null));
+    for (String machineId : divergedIds) {
+      String fault = problems.faultOf(machineId);
+      if (fault != null) {
+        fail(machineId, fault);
+      }
+    }
+    divergedIds.clear();
+    if (status == ReleaseCheckStatus.RUNNING
+        && uncompared.isEmpty()
+        && !store.hasUnchecked()
+        && context.isLoaded()) {
+      status = ReleaseCheckStatus.PASSED;
+    }
+  }
+
+  @Override
+  public void handleLoaded(String machineId, Collection<Record> records) {
+    StateSample.Entry sampled = requireNonNull(uncompared.remove(machineId), "it is loaded once");
+    MachineInstance<S> replayed =
+        new MachineInstance<>(logic, store.empty, store.empty.stateOf(machineId));
+    records.forEach(replayed::apply);
+    String fault = replayed.fault();
+    if (fault == null) {
+      compare(replayed.currentState().requireState(), sampled, records);
+    } else if (replayed.hasDiverged()) {
+      fail(machineId, fault);
+    } else {
+      handleUnreadable(machineId, fault);
+    }
+  }
+
+  /** Compares a replayed state with the sampled state, and fails the check if they differ. */
+  private void compare(S replayed, StateSample.Entry sampled, Collection<Record> records) {
+    try {
+      if (MachineFailure.runGuarded(
+          () -> logic.matchesSnapshotInAnyOrder(replayed, sampled.state()))) {
+        return;
+      }
+    } catch (MachineFailure e) {
+      handleUnreadable(sampled.machineId(), "its last state cannot be read: " + e.getMessage());
+      return;
+    }
+    String description =
+        "replaying its events %s at the offsets %s to %s gives another state than version %s computed before this node's restart. %s"
+            .formatted(
+                eventTypesIn(records),
+                records.iterator().next().offset(),
+                sampled.offset(),
+                sampleVersion,
+                MachineInstance.DIVERGENCE_ADVICE);
+    differences.put(sampled.machineId(), new Difference(sampled.offset(), description));
+    fail(sampled.machineId(), description);
+    store.reload(sampled.machineId());
+  }
+
+  private static List<String> eventTypesIn(Collection<Record> records) {
+    return records.stream()
+        .map(it -> MachineRecords.eventOf(it.value(), it.headers()))
+        .filter(Objects::nonNull)
+        .map(Payload::type)
+        .distinct()
+        .toList();
+  }
+
+  /**
+   * Fails the check if an earlier version could compute a state that this release cannot. With the
+   * same version, this release may be the rollback of one that added a class, and must become
+   * ready.
+   */
+  private void handleUnreadable(String machineId, String reason) {
+    if (sampleVersion < logic.settings().version()) {
+      fail(machineId, reason);
+    }
+  }
+
+  /** Skips a state machine whose sampled records are gone, usually because of a newer snapshot. */
+  @Override
+  public void handleLoadFailed(String machineId, ErrorCode error) {
+    uncompared.remove(machineId);
+  }
+
+  /**
+   * Returns why the state that this release computes up to the offset is not the confirmed state,
+   * or null if no such difference is known.
+   */
+  @Nullable String findDifferenceAt(String machineId, long offset) {
+    Difference difference = differences.get(machineId);
+    return difference != null && difference.offset() == offset ? difference.description() : null;
+  }
+
+  private void fail(String machineId, String reason) {
+    if (status == ReleaseCheckStatus.RUNNING) {
+      status = ReleaseCheckStatus.FAILED;
+      problems.addNote(machineId, reason);
+      context.warn(
+          "state machine '%s' fails the release check, so a starting node does not become ready: %s. Roll back, or deploy a corrected release. To start this code anyway, add \"%s\" to %s"
+              .formatted(machineId, reason, logic.name(), ReleaseCompatibility.SKIP_SETTING));
+    }
+  }
+}

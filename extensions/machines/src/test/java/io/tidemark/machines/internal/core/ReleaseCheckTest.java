@@ -1,0 +1,197 @@
+package io.tidemark.machines.internal.core;
+
+import static io.tidemark.internal.standby.ReleaseCheckStatus.FAILED;
+import static io.tidemark.internal.standby.ReleaseCheckStatus.PASSED;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.tidemark.internal.standby.ReleaseCheckStatus;
+import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineType;
+import io.tidemark.machines.SchemaChange;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.BiFunction;
+import org.junit.jupiter.api.Test;
+
+/** What a starting replica finds when it compares its states with the previous release's. */
+class ReleaseCheckTest {
+  /** More values than the hash in an event covers. */
+  private static final int LARGE = 5_000;
+
+  record Pay(long amount) implements Command<Object, Boolean> {}
+
+  record Paid(long amount) {}
+
+  record Ledger(List<Long> balances) {}
+
+  record Book(List<Long> cents, String currency) {}
+
+  private final HostedPartition<Object> partition = new HostedPartition<>();
+
+  @SuppressWarnings("unchecked")
+  private static <S> MachineType<Paid, Object> type(S empty, BiFunction<S, Long, S> onPaid) {
+    return MachineType.<Paid, Object>of("wallets", empty)
+        .onCommand(
+            Pay.class,
+            (state, pay, effects) -> effects.persist(new Paid(pay.amount())).thenReply(it -> true))
+        .onEvent(Paid.class, (state, paid) -> onPaid.apply((S) state, paid.amount()));
+  }
+
+  private static List<Long> plus(List<Long> balances, long amount) {
+    return balances.stream().map(it -> it + amount).toList();
+  }
+
+  private static MachineType<Paid, Object> ledgers(int size, long bonus) {
+    return type(
+        new Ledger(Collections.nCopies(size, 0L)),
+        (ledger, amount) -> new Ledger(plus(ledger.balances(), amount + bonus)));
+  }
+
+  /** A later release of {@link #ledgers}, with a renamed class, a renamed field and a new field. */
+  private static MachineType<Paid, Object> books(int size, long bonus) {
+    return type(
+            new Book(Collections.nCopies(size, 0L), "EUR"),
+            (book, amount) -> new Book(plus(book.cents(), amount + bonus), book.currency()))
+        .withSchemaChange(
+            SchemaChange.toVersion(2)
+                .renameClass("Ledger", Book.class)
+                .renameField(Book.class, "balances", "cents")
+                .addField(Book.class, "currency", "EUR"));
+  }
+
+  private void pay(long amount) {
+    assertThat(partition.run("anna", new Pay(amount)).value()).isNotNull();
+    partition.settle();
+  }
+
+  private void payWith(MachineType<Paid, Object> release) {
+    partition.lead(release);
+    pay(100);
+  }
+
+  private ReleaseCheckStatus deploy(MachineType<Paid, Object> release) {
+    partition.leadAfterShutdown(release);
+    partition.settle();
+    return partition.host.releaseCheckStatus();
+  }
+
+  private ReleaseCheckStatus deployAfterCrash(MachineType<Paid, Object> release) {
+    partition.lead(release);
+    partition.settle();
+    return partition.host.releaseCheckStatus();
+  }
+
+  @Test
+  void a_changed_handler_fails_the_check_and_its_large_state_is_named_and_not_served() {
+    payWith(ledgers(LARGE, 0));
+
+    assertThat(deploy(ledgers(LARGE, 1))).isEqualTo(FAILED);
+
+    assertThat(partition.host.status().problems().get("anna")).contains("events [Paid]");
+    assertThat(partition.run("anna", new Pay(1)).reason()).contains("new event class");
+    assertThat(partition.host.isHealthy()).isFalse();
+  }
+
+  @Test
+  void a_changed_handler_fails_the_check_although_the_version_is_raised() {
+    payWith(ledgers(LARGE, 0));
+    assertThat(deploy(ledgers(LARGE, 1).withVersion(2))).isEqualTo(FAILED);
+  }
+
+  @Test
+  void a_changed_handler_fails_the_check_although_fields_are_renamed_in_the_same_release() {
+    payWith(ledgers(1, 0));
+    assertThat(deploy(books(1, 1))).isEqualTo(FAILED);
+  }
+
+  @Test
+  void without_a_sample_the_hashes_in_the_events_fail_the_check_whatever_the_version_is() {
+    payWith(ledgers(1, 0));
+
+    assertThat(deployAfterCrash(ledgers(1, 1))).isEqualTo(FAILED);
+    assertThat(deployAfterCrash(ledgers(1, 1).withVersion(2))).isEqualTo(FAILED);
+    assertThat(partition.host.status().problems().get("anna")).contains("the event Paid at offset");
+    assertThat(deployAfterCrash(ledgers(1, 0))).isEqualTo(PASSED);
+  }
+
+  @Test
+  void a_handler_that_throws_for_a_stored_event_fails_the_check_of_a_higher_version() {
+    payWith(ledgers(1, 0));
+    var throwing = type(new Ledger(List.of(0L)), (ledger, amount) -> List.<Ledger>of().get(0));
+    assertThat(deploy(throwing.withVersion(2))).isEqualTo(FAILED);
+  }
+
+  @Test
+  void renamed_and_added_fields_pass_the_check_with_and_without_a_sample() {
+    payWith(ledgers(1, 0));
+    assertThat(deploy(books(1, 0))).isEqualTo(PASSED);
+    assertThat(deployAfterCrash(books(1, 0))).isEqualTo(PASSED);
+  }
+
+  @Test
+  void another_iteration_order_of_a_map_passes_the_check() {
+    payWith(type(Map.<String, Long>of(), (state, amount) -> mapOf(amount, "a", "b")));
+    assertThat(deploy(type(Map.<String, Long>of(), (state, amount) -> mapOf(amount, "b", "a"))))
+        .isEqualTo(PASSED);
+  }
+
+  private static Map<String, Long> mapOf(long value, String... keys) {
+    Map<String, Long> map = new LinkedHashMap<>();
+    List.of(keys).forEach(it -> map.put(it, value));
+    return map;
+  }
+
+  @Test
+  void a_declared_change_passes_the_check_and_so_does_its_rollback() {
+    var declared = ledgers(1, 1).withSchemaChange(SchemaChange.toVersion(2).allowStateChanges());
+    payWith(ledgers(1, 0));
+
+    assertThat(deploy(declared)).isEqualTo(PASSED);
+    pay(100);
+    assertThat(deploy(ledgers(1, 0))).isEqualTo(PASSED);
+  }
+
+  @Test
+  void a_declared_change_does_not_cover_a_change_in_a_later_release() {
+    SchemaChange declaration = SchemaChange.toVersion(2).allowStateChanges();
+    payWith(ledgers(LARGE, 1).withSchemaChange(declaration));
+
+    assertThat(deploy(ledgers(LARGE, 2).withSchemaChange(declaration).withVersion(3)))
+        .isEqualTo(FAILED);
+  }
+
+  @Test
+  void the_rollback_of_a_release_that_added_an_event_without_a_new_version_passes_the_check() {
+    payWith(ledgers(1, 0));
+    assertThat(deploy(MachineType.<Paid, Object>of("wallets", new Ledger(List.of(0L)))))
+        .isEqualTo(PASSED);
+  }
+
+  private long divergencesAtSnapshot(
+      MachineType<Paid, Object> writer, MachineType<Paid, Object> reader) {
+    partition.lead(writer);
+    while (partition.host.status().snapshots() == 0) {
+      pay(100);
+    }
+    deployAfterCrash(reader);
+    return partition.host.status().divergences();
+  }
+
+  @Test
+  void a_large_state_that_differs_from_an_older_versions_is_noticed_at_its_snapshot() {
+    assertThat(divergencesAtSnapshot(ledgers(LARGE, 0), ledgers(LARGE, 1).withVersion(2))).isOne();
+  }
+
+  @Test
+  void a_large_state_that_differs_from_a_newer_versions_is_noticed_at_its_snapshot() {
+    assertThat(divergencesAtSnapshot(ledgers(LARGE, 1).withVersion(2), ledgers(LARGE, 0))).isOne();
+  }
+
+  @Test
+  void an_older_version_reports_no_difference_at_the_snapshot_of_a_declared_change() {
+    var declared = ledgers(1, 1).withSchemaChange(SchemaChange.toVersion(2).allowStateChanges());
+    assertThat(divergencesAtSnapshot(declared, ledgers(1, 0))).isZero();
+  }
+}
