@@ -94,7 +94,8 @@ public final class TidemarkProcesses extends TestCluster {
 
   /**
    * Assigns each node a management port, which the application must open. A node counts as ready
-   * only once its {@code /ready} check succeeds.
+   * only once its {@code /ready} check succeeds, for which the application must call {@code
+   * Tidemark.markApplicationStarted}.
    */
   public TidemarkProcesses withManagement() {
     return withPort(ManagementHttpClient.PORT_SETTING)

@@ -63,6 +63,7 @@ public final class SettingNameValidator {
           Map.entry("tidemark.management", "tidemark-management"),
           Map.entry("tidemark.entities", "tidemark-entities"),
           Map.entry("tidemark.lease", "tidemark-machines"),
+          Map.entry("tidemark.skip-release-check", "tidemark-machines"),
           Map.entry("tidemark.controller", "tidemark-cluster-config"),
           Map.entry("tidemark.replication", "tidemark-cluster-config"),
           Map.entry("tidemark.security", "tidemark-protocol"),

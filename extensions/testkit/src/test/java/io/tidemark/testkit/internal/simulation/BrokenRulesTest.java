@@ -8,6 +8,7 @@ import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Query;
+import io.tidemark.machines.SchemaChange;
 import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeAccess;
 import io.tidemark.machines.internal.MachineTypeLogic;
@@ -160,17 +161,20 @@ class BrokenRulesTest {
 
   @Test
   void
-      a_changed_event_handler_makes_existing_state_machines_unavailable_until_the_version_is_raised() {
+      a_changed_event_handler_makes_existing_state_machines_unavailable_until_the_change_is_declared() {
     deploy(node -> type("", String::concat));
     ask("ada", new Put("tea"));
     MachineType<?, ?> changed = type("", (s, it) -> s + it + ",");
 
     deploy(node -> changed);
-    assertHas("withVersion", ask("ada", new Put("jam")));
+    assertHas("new event class", ask("ada", new Put("jam")));
     assertEquals("jam,", ask("ben", new Put("jam")));
     assertEquals(1, statusOn(1).unavailable());
 
     deploy(node -> changed.withVersion(2));
+    assertHas("new event class", ask("ada", new Show()));
+
+    deploy(node -> changed.withSchemaChange(SchemaChange.toVersion(2).allowStateChanges()));
     assertEquals("tea,", ask("ada", new Show()));
   }
 

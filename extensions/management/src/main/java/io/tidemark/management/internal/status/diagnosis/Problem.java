@@ -135,7 +135,7 @@ public record Problem(
         "The state machine's data is unchanged. Requests to it fail unless another replica can read it. Deploy code that can read it to this node."),
     MACHINE_DIVERGED(
         Severity.WARNING,
-        "The node takes the leader's state. Look for a clock, randomness or a changed state in the event handlers."),
+        "The node takes the leader's state. Look for a clock, randomness or a changed state in the event handlers, and for a handler that the last release has changed."),
     BACKUP_FAILED(
         Severity.WARNING,
         "The controller retries, and the leaders upload lost objects again. 'tidemark backup' tries at once, and shows what it waits for."),
