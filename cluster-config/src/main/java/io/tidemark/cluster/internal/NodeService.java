@@ -51,6 +51,14 @@ public interface NodeService extends NodeObserver {
   }
 
   /**
+   * Returns a reason that keeps the node from being ready even if it has caught up, in the same
+   * form as {@link #reasonNotCaughtUp}.
+   */
+  default Optional<String> reasonNotReady() {
+    return Optional.empty();
+  }
+
+  /**
    * Called when compaction has removed records from a local log, so that the service can delete
    * what it has derived from them.
    *

@@ -133,6 +133,13 @@ public final class NodeServices implements NodeObserver {
         .findFirst();
   }
 
+  /** Returns the first reason for which a service keeps a node that has caught up unready. */
+  public Optional<String> reasonNotReady() {
+    return byModule.values().stream()
+        .flatMap(service -> service.reasonNotReady().stream())
+        .findFirst();
+  }
+
   public void onLogCompacted(String persistenceId, long offset) {
     byModule.values().forEach(service -> service.onLogCompacted(persistenceId, offset));
   }

@@ -37,7 +37,10 @@ record Image(List<String> command) {
     return build(directory.resolve("release"), UnaryOperator.identity(), /* isFullJvm= */ true);
   }
 
-  /** Builds a bad release, which starts normally but never registers its state machine type. */
+  /**
+   * Builds a bad release, whose startup never gets as far as its state machine type, but whose
+   * process keeps running.
+   */
   static Image withoutStateMachines(Path directory) throws Exception {
     String registration = "Machines.get(system).init(Show.TYPE)";
     assertThat(TUTORIAL.resolve("src/main/java/tickets/BoxOffice.java"))
@@ -45,7 +48,8 @@ record Image(List<String> command) {
         .contains(registration);
     return build(
         directory.resolve("bad-release"),
-        source -> source.replace(registration, "null"),
+        source ->
+            source.replace(registration, "null").replace("node.markApplicationStarted();", ""),
         Options.FULL_JVM);
   }
 

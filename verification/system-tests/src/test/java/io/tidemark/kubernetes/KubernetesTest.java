@@ -137,7 +137,7 @@ class KubernetesTest {
           statefulSet.await(
               "a pod that says why the update has stopped, or the replacement of a second pod",
               () ->
-                  statefulSet.pod(2).lastReadinessResponse().contains("state machine types")
+                  statefulSet.pod(2).lastReadinessResponse().contains("markApplicationStarted")
                       || !second.isReady());
           users.awaitPurchases();
 

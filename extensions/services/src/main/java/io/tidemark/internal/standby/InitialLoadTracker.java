@@ -95,8 +95,13 @@ public final class InitialLoadTracker {
    * because their nodes may start only when this node is ready.
    */
   private boolean canLoad(TopicImage topic, PartitionState state) {
-    return state.isr().contains(brokerId)
-        && state.isr().size() >= topic.config().minIsr(state.replicationFactor());
+    // A sole replica is about to be elected, and its node must not be ready before its release
+    // check.
+    boolean isSoleReplicaOfStateMachines =
+        state.replicas().size() == 1 && TopicName.isStateMachineTopic(topic.name());
+    return isSoleReplicaOfStateMachines
+        || (state.isr().contains(brokerId)
+            && state.isr().size() >= topic.config().minIsr(state.replicationFactor()));
   }
 
   /** Returns a partition's progress, updated with its current log end offset and applied offset. */

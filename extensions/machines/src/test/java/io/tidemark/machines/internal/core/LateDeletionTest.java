@@ -79,9 +79,10 @@ class LateDeletionTest {
 
   @Test
   void a_deferred_deletion_keeps_a_state_that_is_not_empty_under_the_newer_version() {
-    deploy(counter(0, 10).withVersion(2), 1);
+    var newer = counter(0, 10).withSchemaChange(SchemaChange.toVersion(2).allowStateChanges());
+    deploy(newer, 1);
     deploy(counter(0, 0), -1);
-    deploy(counter(0, 10).withVersion(2));
+    deploy(newer);
 
     assertOnlyStateIsLeft(20, 1);
   }

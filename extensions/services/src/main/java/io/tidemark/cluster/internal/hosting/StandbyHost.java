@@ -40,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -100,6 +101,12 @@ public final class StandbyHost implements NodeObserver {
 
   private final StandbySet standbySet;
   private final InitialLoadTracker initialLoad;
+
+  /**
+   * The partitions that had standbys while this node started. Only their release checks decide its
+   * readiness, so that moving a replica here cannot take a running node out of service.
+   */
+  private Set<PartitionId> initialPartitions = Set.of();
 
   /**
    * Whether replica actors write log files on their own threads, as they do with the flush policy
@@ -289,6 +296,7 @@ public final class StandbyHost implements NodeObserver {
    * started.
    */
   public synchronized boolean isInitialLoadComplete() {
+    initialPartitions = Set.copyOf(runningStandbys.keySet());
     return initialLoad.isDone(standbySet.image(), hostedTopics.keySet(), System.nanoTime());
   }
 
@@ -324,8 +332,10 @@ public final class StandbyHost implements NodeObserver {
   }
 
   /** Returns a state machine type whose stored states this release would change, if any. */
-  public Optional<String> findTypeThatFailedReleaseCheck() {
-    return status().stream()
+  public synchronized Optional<String> findTypeThatFailedReleaseCheck() {
+    return initialPartitions.stream()
+        .map(this::lastStatusOf)
+        .filter(Objects::nonNull)
         .filter(it -> it.releaseCheck() == ReleaseCheckStatus.FAILED)
         .map(it -> it.topic().substring(TopicName.MACHINES.length()))
         .findFirst();

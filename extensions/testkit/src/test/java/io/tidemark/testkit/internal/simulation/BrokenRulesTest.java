@@ -181,7 +181,9 @@ class BrokenRulesTest {
   @Test
   void
       a_rolled_back_release_keeps_the_events_that_the_newer_release_needs_to_recompute_its_state() {
-    MachineType<?, ?> newer = type(0, (count, it) -> count + 1).withVersion(2);
+    MachineType<?, ?> newer =
+        type(0, (count, it) -> count + 1)
+            .withSchemaChange(SchemaChange.toVersion(2).allowStateChanges());
     deploy(node -> newer);
     ask("deleted", new Put("tea"));
     ask("busy", new Put("tea"));
