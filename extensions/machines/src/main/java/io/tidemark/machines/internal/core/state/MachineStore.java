@@ -110,7 +110,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     this.indexMemory = context.openMemoryAccount(MemoryCategory.INDEXES);
     this.loader = new MachineLoader(context, this::headOf, this);
     this.unchecked = new UncheckedMachines(loader, machineId -> headOf(machineId).offset() >= 0);
-    this.releaseCheck = new ReleaseCheck<>(logic, context, this, problems);
+    this.releaseCheck = new ReleaseCheck<>(logic, context, empty, problems, this::reload);
   }
 
   /**
@@ -419,7 +419,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   }
 
   /** Computes a cached state machine's state from the log again. */
-  void reload(String machineId) {
+  private void reload(String machineId) {
     if (cache.get(machineId) != null) {
       evict(machineId);
       loader.start(machineId, null);
@@ -552,7 +552,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     if (context.isCaughtUp()) {
       unchecked.loadMore();
     }
-    releaseCheck.handleTimePassed();
+    releaseCheck.handleTimePassed(!unchecked.isEmpty());
     Iterator<Map.Entry<String, Long>> retries = loadRetryAtNanos.entrySet().iterator();
     while (retries.hasNext()) {
       Map.Entry<String, Long> retry = retries.next();
@@ -584,14 +584,6 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   /** Returns how often a state that this replica computed has differed from the leader's. */
   public long divergences() {
     return divergences;
-  }
-
-  /**
-   * Returns whether this restarted replica must still load some state machines to find out whether
-   * its release can read them.
-   */
-  boolean hasUnchecked() {
-    return !unchecked.isEmpty();
   }
 
   public ReleaseCheckStatus releaseCheckStatus() {

@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,7 +44,11 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
 
   private final MachineLogic<S> logic;
   private final ReplicatedStateContext context;
-  private final MachineStore<S> store;
+  private final EmptyStateHistory<S> emptyStates;
+
+  /** Makes the store compute a state again, so that it notices {@link #findDifferenceAt}. */
+  private final Consumer<String> reload;
+
   private final MachineProblems problems;
   private final MachineLoader loader;
   private final Map<String, StateSample.Entry> uncompared = new LinkedHashMap<>();
@@ -58,11 +63,13 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
   ReleaseCheck(
       MachineLogic<S> logic,
       ReplicatedStateContext context,
-      MachineStore<S> store,
-      MachineProblems problems) {
+      EmptyStateHistory<S> emptyStates,
+      MachineProblems problems,
+      Consumer<String> reload) {
     this.logic = logic;
     this.context = context;
-    this.store = store;
+    this.emptyStates = emptyStates;
+    this.reload = reload;
     this.problems = problems;
     this.loader = new MachineLoader(context, this::sampledHeadOf, this);
   }
@@ -100,8 +107,12 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
     }
   }
 
-  /** Continues the check once the replica has caught up with its log. */
-  void handleTimePassed() {
+  /**
+   * Continues the check once the replica has caught up with its log.
+   *
+   * @param isStoreLoading whether the store still loads state machines that may turn out to differ
+   */
+  void handleTimePassed(boolean isStoreLoading) {
     loader.handleTimePassed();
     if (status != ReleaseCheckStatus.RUNNING || !context.isCaughtUp()) {
       return;
@@ -116,7 +127,7 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
     divergedIds.clear();
     if (status == ReleaseCheckStatus.RUNNING
         && uncompared.isEmpty()
-        && !store.hasUnchecked()
+        && !isStoreLoading
         && context.isLoaded()) {
       status = ReleaseCheckStatus.PASSED;
     }
@@ -126,7 +137,7 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
   public void handleLoaded(String machineId, Collection<Record> records) {
     StateSample.Entry sampled = requireNonNull(uncompared.remove(machineId), "it is loaded once");
     MachineInstance<S> replayed =
-        new MachineInstance<>(logic, store.empty, store.empty.stateOf(machineId));
+        new MachineInstance<>(logic, emptyStates, emptyStates.stateOf(machineId));
     records.forEach(replayed::apply);
     String fault = replayed.fault();
     if (fault == null) {
@@ -159,7 +170,7 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
                 MachineInstance.DIVERGENCE_ADVICE);
     differences.put(sampled.machineId(), new Difference(sampled.offset(), description));
     fail(sampled.machineId(), description);
-    store.reload(sampled.machineId());
+    reload.accept(sampled.machineId());
   }
 
   private static List<String> eventTypesIn(Collection<Record> records) {
