@@ -9,6 +9,7 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.retry.RoundPacerSettings;
+import io.tidemark.internal.standby.ReleaseCheckStatus;
 import io.tidemark.internal.standby.StandbyStatus;
 import io.tidemark.machines.internal.core.MachinesStatus;
 import io.tidemark.machines.internal.core.model.MachineCall;
@@ -180,7 +181,7 @@ public final class MachineChecker implements Workload {
   /** Checks that a replica has neither diverged nor too many state machines in memory. */
   void checkStatus(SimulatedNode node, StandbyStatus status) {
     MachinesStatus machines = (MachinesStatus) status.state();
-    if (machines.divergences() > 0) {
+    if (machines.divergences() > 0 || status.releaseCheck() == ReleaseCheckStatus.FAILED) {
       throw new InvariantViolation(
           STATE_MACHINE_REPLICAS_AGREE, "%s has diverged: %s".formatted(node, machines.problems()));
     }
