@@ -22,7 +22,15 @@ import org.jspecify.annotations.Nullable;
  * @param version the version of the state machine type that computed the states
  */
 record StateSample(int version, List<Entry> entries) {
-  static final int MAX_STATES = 100;
+  private static final int MAX_STATES = 100;
+
+  /**
+   * Beyond this number of states, the sample ends once {@link #MAX_REPLAYED_BYTES} are reached.
+   * Replaying a record reads its whole batch, so a restart would otherwise read much of the log.
+   */
+  private static final int MIN_STATES = 8;
+
+  private static final int MAX_REPLAYED_BYTES = 32 << 10;
 
   /** Limits the size of all states together, because a shutdown waits for their serialization. */
   static final int MAX_BYTES = 2 << 20;
@@ -39,10 +47,15 @@ record StateSample(int version, List<Entry> entries) {
     int version = logic.settings().version();
     List<Entry> entries = new ArrayList<>();
     long remainingBytes = MAX_BYTES;
+    long replayedBytes = 0;
     for (MachineState<S> machine : newestFirst(machines, version)) {
+      if (entries.size() >= MIN_STATES && replayedBytes >= MAX_REPLAYED_BYTES) {
+        break;
+      }
       Payload state = machine.snapshotBytes() > remainingBytes ? null : serialize(machine, logic);
       if (state != null && state.bytes().remaining() <= remainingBytes) {
         remainingBytes -= state.bytes().remaining();
+        replayedBytes += machine.storedBytes();
         entries.add(new Entry(machine.id(), machine.offset(), machine.storedBytes(), state));
       }
     }
