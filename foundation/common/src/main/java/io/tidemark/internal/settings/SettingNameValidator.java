@@ -54,7 +54,6 @@ public final class SettingNameValidator {
   private static final Map<String, String> MODULES =
       Map.ofEntries(
           Map.entry("tidemark.groups", "tidemark-services"),
-          Map.entry("tidemark.retired-machine-types", "tidemark-services"),
           Map.entry("tidemark.backup", "tidemark-backup"),
           Map.entry("tidemark.restore", "tidemark-backup"),
           Map.entry("tidemark.backup-dispatcher", "tidemark-backup"),
@@ -64,6 +63,7 @@ public final class SettingNameValidator {
           Map.entry("tidemark.management", "tidemark-management"),
           Map.entry("tidemark.entities", "tidemark-entities"),
           Map.entry("tidemark.lease", "tidemark-machines"),
+          Map.entry("tidemark.skip-release-check", "tidemark-machines"),
           Map.entry("tidemark.controller", "tidemark-cluster-config"),
           Map.entry("tidemark.replication", "tidemark-cluster-config"),
           Map.entry("tidemark.security", "tidemark-protocol"),

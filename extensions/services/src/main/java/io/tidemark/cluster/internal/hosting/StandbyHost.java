@@ -23,7 +23,7 @@ import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.standby.InitialLoadTracker;
-import io.tidemark.internal.standby.MissingMachineTypes;
+import io.tidemark.internal.standby.ReleaseCheckStatus;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.Standby;
@@ -103,6 +103,12 @@ public final class StandbyHost implements NodeObserver {
   private final InitialLoadTracker initialLoad;
 
   /**
+   * The partitions that had standbys while this node started. Only their release checks decide its
+   * readiness, so that moving a replica here cannot take a running node out of service.
+   */
+  private Set<PartitionId> initialPartitions = Set.of();
+
+  /**
    * Whether replica actors write log files on their own threads, as they do with the flush policy
    * {@code os}. Otherwise only the local journal's threads write files.
    */
@@ -119,7 +125,8 @@ public final class StandbyHost implements NodeObserver {
         new InitialLoadTracker(
             node.brokerId(),
             it -> node.localReplicas().status(it, null, false).endOffset(),
-            this::appliedOffset);
+            this::appliedOffset,
+            this::isCheckingRelease);
     node.localReplicas().setLoadedPartitions(this::loadedPartitions);
     node.localReplicas().setPartitionsWithExternalCalls(this::partitionsWithExternalCalls);
   }
@@ -289,13 +296,8 @@ public final class StandbyHost implements NodeObserver {
    * started.
    */
   public synchronized boolean isInitialLoadComplete() {
+    initialPartitions = Set.copyOf(runningStandbys.keySet());
     return initialLoad.isDone(standbySet.image(), hostedTopics.keySet(), System.nanoTime());
-  }
-
-  /** Returns the state machine types that ran on this node before, and that it has not started. */
-  public synchronized List<String> missingTypes(Set<String> retiredTypes) {
-    return MissingMachineTypes.find(
-        node.brokerId(), standbySet.image(), hostedTopics.keySet(), retiredTypes);
   }
 
   /**
@@ -315,9 +317,28 @@ public final class StandbyHost implements NodeObserver {
    * reported any.
    */
   private long appliedOffset(PartitionId partition) {
-    RunningStandby standby = runningStandbys.get(partition);
-    StandbyStatus status = standby == null ? null : standby.lastStatus().get();
+    StandbyStatus status = lastStatusOf(partition);
     return status == null ? -1 : status.appliedOffset();
+  }
+
+  private boolean isCheckingRelease(PartitionId partition) {
+    StandbyStatus status = lastStatusOf(partition);
+    return status == null || status.releaseCheck() == ReleaseCheckStatus.RUNNING;
+  }
+
+  private @Nullable StandbyStatus lastStatusOf(PartitionId partition) {
+    RunningStandby standby = runningStandbys.get(partition);
+    return standby == null ? null : standby.lastStatus().get();
+  }
+
+  /** Returns a state machine type whose stored states this release would change, if any. */
+  public synchronized Optional<String> findTypeThatFailedReleaseCheck() {
+    return initialPartitions.stream()
+        .map(this::lastStatusOf)
+        .filter(Objects::nonNull)
+        .filter(it -> it.releaseCheck() == ReleaseCheckStatus.FAILED)
+        .map(it -> it.topic().substring(TopicName.MACHINES.length()))
+        .findFirst();
   }
 
   /** Returns the partitions whose local standbys have caught up enough to take over as leader. */
