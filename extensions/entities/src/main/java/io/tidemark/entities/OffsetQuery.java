@@ -84,9 +84,11 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
           return scanResult ->
               converter.convert(scanResult).thenApply(ObservedElement::wrapFactories);
         };
+    ScanFilter readerFilter = filter.forReader(description().readerId(observer.projectionName()));
+    OffsetQuery asReader = new OffsetQuery(stores, readerFilter, startOffset, mode);
     return Source.completionStage(
             observer.determineStartOffset(stores, description(), startOffset, this::resolveOffset))
-        .flatMapConcat(start -> sourceFromOffset(startOf(start), observed))
+        .flatMapConcat(start -> asReader.sourceFromOffset(startOf(start), observed))
         .mapConcat(element -> element.reportTo(observer));
   }
 

@@ -4,22 +4,20 @@ import akka.Done;
 import akka.NotUsed;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
-import akka.pattern.Patterns;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.KillSwitches;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerSettings;
-import io.tidemark.client.GroupException;
 import io.tidemark.client.OwnedPartition;
 import io.tidemark.client.PartitionOffset;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.Transactional;
+import io.tidemark.cluster.internal.hosting.Readers;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.entities.internal.handler.ReaderRestarter;
@@ -35,13 +33,14 @@ import io.tidemark.entities.internal.outbox.RunningOutboxes;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.Registration.Status;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.wire.ProducerClock;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.internal.StartedMachineType;
 import io.tidemark.serialization.Deserializer;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
@@ -65,9 +64,9 @@ import java.util.function.Function;
  *
  * <p>The events are themselves stored in a topic, whose partitions the nodes divide among
  * themselves through the consumer group {@code tidemark-outbox-NAME}, whose offsets never expire.
- * For state machines, the group is {@code tidemark-outbox-NAME@TOPIC}. Compaction keeps all
- * unpublished events, even while the outbox is stopped, and {@link ReplicatedJournal#purge} waits
- * for them. So {@code remove} an outbox that you no longer need.
+ * For state machines, the group is {@code tidemark-outbox-NAME@TOPIC}. Compaction keeps unpublished
+ * events for up to {@code tidemark.max-reader-wait}, even while the outbox is stopped and after
+ * {@link ReplicatedJournal#purge}. So {@code remove} an outbox that you no longer need.
  *
  * <p>If the function that turns an event into records throws, or a topic cannot accept a record,
  * the event is retried and reported in the cluster's status until it succeeds or you {@link #skip}
@@ -75,14 +74,6 @@ import java.util.function.Function;
  */
 public final class Outbox {
   private static final int MAX_RECORDS_IN_TRANSACTION = 10_000;
-
-  /**
-   * How often to try deleting the consumer group. A consumer that was just stopped needs a moment
-   * to leave it.
-   */
-  private static final int REMOVE_ATTEMPTS = 60;
-
-  private static final Duration REMOVE_BACKOFF = Duration.ofMillis(250);
 
   private final OutboxLog log;
   private final Function<OwnedPartition, Source<OutboxLog.MessageBatch, NotUsed>> partitionReader;
@@ -147,16 +138,17 @@ public final class Outbox {
       String entityType,
       ProducerSettings<K, V> producer,
       Function<EventEnvelope<E>, List<ProducerRecord<K, V>>> messages) {
-    JournalOutboxLog log = journalLogOf(system, pluginId, name);
+    JournalStores stores = ReplicatedJournal.get(system, pluginId).stores();
     var runner =
         new EventHandlerRunner<E, List<ProducerRecord<ByteBuffer, ByteBuffer>>>(
-            log.stores(),
-            "outbox/" + name,
+            stores,
+            ReaderId.OUTBOX_PREFIX + ReaderRestarter.requireValidName(name),
             entityType,
             ReplicatedJournal.get(system, pluginId).settings(),
             envelope ->
                 CompletableFuture.completedFuture(
-                    serializeAndValidate(messages.apply(envelope), producer, log.system())));
+                    serializeAndValidate(messages.apply(envelope), producer, stores.system())));
+    var log = new JournalOutboxLog(stores, stores.journal().outboxName(name), runner.readerId());
     return new Outbox(log, it -> log.read(it, runner), runner::skip, runner.invoker())
         .startPublishing(producer);
   }
@@ -186,9 +178,7 @@ public final class Outbox {
       ProducerSettings<K, V> producer,
       BiFunction<String, E, List<ProducerRecord<K, V>>> messages) {
     MachineOutboxLog log = new MachineOutboxLog(StartedMachineType.of(machines), name);
-    // A snapshot makes earlier events removable at once, so set the compaction limits before this
-    // node sends further commands. The stream sets them again, and reports any failure.
-    new CompactionLimitUpdater(log).setForAllPartitions(0);
+
     BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> convert =
         (id, event) -> serializeAndValidate(messages.apply(id, (E) event), producer, log.system());
     return new Outbox(log, it -> log.read(it, convert), log::skip, log.invoker())
@@ -214,6 +204,9 @@ public final class Outbox {
    */
   private Outbox startPublishing(ProducerSettings<?, ?> producer) {
     RunningOutboxes.get(log.system()).register(log, killSwitch);
+    // Register in the partitions before this node sends further commands, so that no snapshot or
+    // purge overtakes the outbox. The stream registers again, and reports any failure.
+    new CompactionLimitUpdater(log).setForAllPartitions(0);
     ForeignStages.detach(
             ReaderRestarter.restartWithBackoff(
                     "Outbox " + log.name(), () -> publishingStream(producer.forBytes()))
@@ -260,11 +253,12 @@ public final class Outbox {
   }
 
   /**
-   * Removes an outbox of entities together with its offsets. Until you do so, an unused outbox
-   * keeps deleted and purged events on disk. Removing an outbox that does not exist succeeds.
+   * Retires an outbox of entities, so that compaction no longer waits for it, and deletes its
+   * offsets. The name cannot be used again: the outbox stops publishing on all nodes, and does not
+   * start again after a rollback. Removing an outbox that has never run has no effect.
    *
-   * @return a stage that fails with a {@link GroupException} if the outbox is still running on any
-   *     node
+   * @return a stage that fails if the cluster is unavailable, in which case you can call this
+   *     method again
    * @throws IllegalArgumentException if the name is invalid
    */
   public static CompletionStage<Done> remove(ClassicActorSystemProvider system, String name) {
@@ -277,67 +271,23 @@ public final class Outbox {
    */
   public static CompletionStage<Done> remove(
       ClassicActorSystemProvider system, String pluginId, String name) {
-    JournalOutboxLog log = journalLogOf(system, pluginId, name);
-    return log.stores()
-        .applicationPool()
-        .deliver(remove(log).thenCompose(removed -> log.forgetEntityType("outbox/" + name)));
-  }
-
-  /**
-   * Like {@link #remove(ClassicActorSystemProvider, String)}, for an outbox of state machines.
-   * Until you remove it, an unused outbox prevents further compaction of their topic.
-   */
-  public static CompletionStage<Done> remove(MachineSet<?, ?> machines, String name) {
-    return remove(new MachineOutboxLog(StartedMachineType.of(machines), name));
-  }
-
-  /**
-   * Deletes the outbox's consumer group, and then lets compaction proceed without waiting for the
-   * outbox.
-   */
-  private static CompletionStage<Done> remove(OutboxLog log) {
-    return ApplicationDispatcher.pool(log.system())
-        .deliver(
-            deleteGroup(log, REMOVE_ATTEMPTS)
-                .thenCompose(deleted -> new CompactionLimitUpdater(log).removeFromAllPartitions()));
-  }
-
-  /**
-   * Deletes the outbox's consumer group with its offsets, and retries while the group still has
-   * members. It succeeds if the group does not exist.
-   */
-  private static CompletionStage<Done> deleteGroup(OutboxLog log, int remainingAttempts) {
-    return log.client()
-        .thenCompose(it -> it.admin().deleteGroup(log.groupId()))
-        .thenApply(deleted -> Done.getInstance())
-        .exceptionallyCompose(
-            failure -> {
-              ErrorCode error =
-                  FailureCauses.unwrap(failure) instanceof GroupException it
-                      ? it.error()
-                      : ErrorCode.UNKNOWN_SERVER_ERROR;
-              if (error == ErrorCode.NON_EMPTY_GROUP && remainingAttempts > 1) {
-                return Patterns.after(
-                    REMOVE_BACKOFF, log.system(), () -> deleteGroup(log, remainingAttempts - 1));
-              }
-              if (error == ErrorCode.INVALID_REQUEST && remainingAttempts > 1) {
-                // An outbox's group cannot be deleted while it has offsets, to protect it from an
-                // operator's cleanup. Delete the offsets first.
-                return log.client()
-                    .thenCompose(it -> it.admin().deleteGroupOffsets(log.groupId(), log.topic()))
-                    .handle((done, failed) -> remainingAttempts - 1)
-                    .thenCompose(left -> deleteGroup(log, left));
-              }
-              return error == ErrorCode.GROUP_ID_NOT_FOUND
-                  ? CompletableFuture.completedFuture(Done.getInstance())
-                  : CompletableFuture.failedFuture(failure);
-            });
-  }
-
-  private static JournalOutboxLog journalLogOf(
-      ClassicActorSystemProvider system, String pluginId, String name) {
     JournalStores stores = ReplicatedJournal.get(system, pluginId).stores();
-    return new JournalOutboxLog(stores, ReaderRestarter.uniqueName(stores, name));
+    ReaderRestarter.requireValidName(name);
+    return stores
+        .applicationPool()
+        .deliver(
+            stores.call(
+                started ->
+                    new Readers(Node.of(stores.system()))
+                        .setOutboxStatus(started.partitions(), name, Status.RETIRED)
+                        .thenApply(isKnown -> Done.done())));
+  }
+
+  /** Like {@link #remove(ClassicActorSystemProvider, String)}, for an outbox of state machines. */
+  public static CompletionStage<Done> remove(MachineSet<?, ?> machines, String name) {
+    MachineOutboxLog log = new MachineOutboxLog(StartedMachineType.of(machines), name);
+    return ApplicationDispatcher.pool(log.system())
+        .deliver(log.retire().thenApply(isKnown -> Done.done()));
   }
 
   /**

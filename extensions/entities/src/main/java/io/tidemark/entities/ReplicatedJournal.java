@@ -9,6 +9,9 @@ import akka.japi.Pair;
 import akka.persistence.query.Offset;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
+import io.tidemark.cluster.internal.hosting.NodeJournal;
+import io.tidemark.cluster.internal.hosting.Services;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.EventEnvelopeFactory;
@@ -16,14 +19,21 @@ import io.tidemark.entities.internal.journal.JournalPlugin;
 import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.entities.internal.projection.OffsetPoller;
 import io.tidemark.entities.internal.query.JournalSources;
+import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.entityjournal.JournalPartitions;
+import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.store.EventReplay;
+import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.entityjournal.store.SnapshotStore;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
+import io.tidemark.internal.entityjournal.store.StateStore;
 import io.tidemark.internal.stream.StreamHead;
 import java.time.Duration;
 import java.time.Instant;
@@ -33,7 +43,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
+import java.util.function.Function;
 
 /**
  * Operations on the replicated journal that Akka Persistence does not offer: erasing an entity,
@@ -50,9 +60,6 @@ public final class ReplicatedJournal {
    * queries.
    */
   public static final String STATE_STORE = "tidemark.entities.state-store";
-
-  private static final Duration PURGE_TIMEOUT = Duration.ofSeconds(30);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
 
   private final ActorSystem<?> system;
   private final JournalPluginSettings settings;
@@ -94,45 +101,58 @@ public final class ReplicatedJournal {
   }
 
   /**
-   * Erases an entity's events, snapshots, durable state and sequence number. Stop the entity first.
+   * Erases an entity's events, snapshots, durable state and sequence number in <em>all</em>
+   * replicated journals of the cluster, because its plugins may name different journals. Stop the
+   * entity first.
    *
-   * <p>The purge first waits up to 30 seconds until all outboxes, and all projections whose offsets
-   * Tidemark stores, have processed the entity's events and durable state. That includes those that
-   * are stopped or paused. If they have not, nothing is erased, and the stage fails with {@link
-   * ErrorCode#REQUEST_TIMED_OUT} and a message that names them. A projection's handler must
-   * therefore not wait for the purge of the entity whose event it is handling.
+   * <p>Once the stage has completed, a recovery finds nothing, and queries on all nodes emit no
+   * more of the entity's data. The exception are the outboxes, and the projections whose offsets
+   * Tidemark stores, that had begun before the purge: they still receive the events that they have
+   * not processed, even if they are stopped at present. The purge does not wait for them.
    *
-   * <p>Once the stage has completed, a recovery finds nothing, and running queries on all nodes
-   * emit no more of the entity's data. Compaction removes the bytes from disk later. A purge takes
-   * about a second, so run purges in parallel if you have many. If the stage fails, call this
-   * method again.
+   * <p>Compaction removes the bytes from disk later. A purge takes about a second, so run purges in
+   * parallel if you have many. If the stage fails, call this method again.
    */
   public CompletionStage<Done> purge(String persistenceId) {
-    return purge(persistenceId, PURGE_TIMEOUT);
+    return purge(persistenceId, /* dropsUnread= */ false);
   }
 
   /**
-   * Like {@link #purge(String)}, with another limit for the wait.
-   *
-   * @param timeout how long to wait for outboxes and projections. With zero, the purge fails unless
-   *     they have already processed everything. Requests to an unavailable cluster have their own
-   *     timeouts
+   * Like {@link #purge(String)}, but <b>events that an outbox has not yet published, or a
+   * projection has not yet processed, never reach them.</b> Use it if those events must not be
+   * passed on, or if an outbox or a projection keeps failing at one of them. It also works after an
+   * ordinary purge.
    */
-  public CompletionStage<Done> purge(String persistenceId, Duration timeout) {
-    EntityPurge purge = new EntityPurge(stores, persistenceId);
+  public CompletionStage<Done> purgeAndDropUnread(String persistenceId) {
+    return purge(persistenceId, /* dropsUnread= */ true);
+  }
+
+  private CompletionStage<Done> purge(String persistenceId, boolean dropsUnread) {
+    // The first request also waits until the node has the metadata that lists the other journals.
+    CompletionStage<?> erased =
+        stores
+            .call(started -> erase(started.partitions(), persistenceId, dropsUnread))
+            .thenCompose(
+                done ->
+                    Stages.traverse(otherJournals(), it -> erase(it, persistenceId, dropsUnread)));
     return stores
         .applicationPool()
-        .deliver(stores.call(started -> purge.purgeAfterReaders(timeout)));
+        .deliver(
+            erased.thenCompose(done -> SharedJournalReader.of(stores).awaitPurgeLeaseExpiry()));
   }
 
-  /**
-   * Like {@link #purge(String)}, but erases the entity at once. <b>Events that an outbox has not
-   * yet published, or a projection has not yet processed, never reach them.</b> Use it if those
-   * events must not be passed on, or if an outbox or a projection keeps failing at one of them.
-   */
-  public CompletionStage<Done> purgeWithoutWaiting(String persistenceId) {
-    EntityPurge purge = new EntityPurge(stores, persistenceId);
-    return stores.applicationPool().deliver(stores.call(started -> purge.purgeWithoutWaiting()));
+  private List<NodeJournal> otherJournals() {
+    return Services.of(Node.of(system)).journals().all().stream()
+        .filter(it -> !it.journal().equals(stores.journal()))
+        .toList();
+  }
+
+  private static CompletionStage<Void> erase(
+      JournalPartitions journal, String persistenceId, boolean dropsUnread) {
+    return new StateStore(journal)
+        .get(persistenceId)
+        .thenApply(state -> state.map(JournalRecord.State::tag).orElse(""))
+        .thenCompose(tag -> new EventStore(journal).purge(persistenceId, tag, dropsUnread));
   }
 
   /**
@@ -166,60 +186,78 @@ public final class ReplicatedJournal {
   }
 
   /**
-   * Waits until an Akka projection has processed all undeleted events that an entity has persisted
-   * so far, so that you can read your own writes. The projection's query must include the entity's
-   * last event.
+   * Waits until an instance of an Akka projection has processed an entity's latest event or durable
+   * state, so that you can read your own writes. The instance's query must include that write. The
+   * stage fails with {@link ErrorCode#INVALID_REQUEST} if this journal does not know the entity.
    *
-   * @param storedOffset reads the projection's offset, as {@code ProjectionManagement.getOffset}
-   *     does. It is called every 20 ms
+   * @param instance identifies the instance, usually by its {@code ProjectionId}
+   * @param readOffset reads the instance's offset, as {@code ProjectionManagement.getOffset} does.
+   *     It is called every 20 ms, and all callers that wait for an equal instance share the result
    * @param timeout how long to wait before the stage fails with {@link ErrorCode#REQUEST_TIMED_OUT}
+   * @param <I> the type of the instance's ID
    */
-  public CompletionStage<Done> awaitProjection(
+  public <I> CompletionStage<Done> awaitProjection(
       String persistenceId,
-      Supplier<CompletionStage<Optional<Offset>>> storedOffset,
+      I instance,
+      Function<I, CompletionStage<Optional<Offset>>> readOffset,
       Duration timeout) {
     int partition = stores.journal().partitionOf(StreamId.Kind.EVENTS.of(persistenceId));
-    String timeoutMessage =
-        "Entity %s: the projection has not handled its events within %s; check that it runs"
-            .formatted(persistenceId, timeout);
+    CompletionStage<Boolean> isProcessed =
+        stores
+            .call(started -> findLastWrite(started, partition, persistenceId))
+            .thenCompose(
+                lastWrite -> {
+                  if (lastWrite < 0) {
+                    return CompletableFuture.completedFuture(true);
+                  }
+                  CompletableFuture<Boolean> reached = new CompletableFuture<>();
+                  OffsetPoller.get(system)
+                      .pollUntil(
+                          instance,
+                          () -> readOffset.apply(instance),
+                          stored ->
+                              stored instanceof JournalOffset it
+                                  && it.isAfter(partition, lastWrite),
+                          reached);
+                  return reached.completeOnTimeout(
+                      false, timeout.toMillis(), TimeUnit.MILLISECONDS);
+                });
     return stores
         .applicationPool()
         .deliver(
-            stores
-                .call(started -> started.events().lastEventOffset(persistenceId))
-                .thenCompose(
-                    lastEventOffset ->
-                        Source.tick(Duration.ZERO, POLL_INTERVAL, lastEventOffset)
-                            .mapAsync(
-                                1,
-                                tick ->
-                                    CompletableFuture.supplyAsync(
-                                            storedOffset, stores.applicationPool())
-                                        .thenCompose(it -> it))
-                            .filter(stored -> hasProcessed(stored, partition, lastEventOffset))
-                            .takeWithin(timeout)
-                            .runWith(ForeignStages.detachSink(Sink.headOption()), system))
-                .thenApply(
-                    reachedOffset ->
-                        reachedOffset
-                            .map(it -> Done.getInstance())
-                            .orElseThrow(
-                                () ->
-                                    new JournalException(
-                                        ErrorCode.REQUEST_TIMED_OUT, timeoutMessage))));
+            isProcessed.thenApply(
+                isInTime -> {
+                  if (!isInTime) {
+                    throw new JournalException(
+                        ErrorCode.REQUEST_TIMED_OUT,
+                        "Entity %s: the projection has not handled its last write within %s; check that it runs"
+                            .formatted(persistenceId, timeout));
+                  }
+                  return Done.done();
+                }));
   }
 
   /**
-   * Returns whether a projection's stored offset is past an entity's last event. A negative log
-   * offset means that the entity has no events to wait for.
+   * Returns the log offset of an entity's latest event or durable state, or −1 if compaction has
+   * removed all its events.
    */
-  private static boolean hasProcessed(
-      Optional<Offset> projectionOffset, int partition, long lastEventOffset) {
-    if (lastEventOffset < 0) {
-      return true;
-    }
-    return projectionOffset.orElse(null) instanceof JournalOffset offset
-        && offset.isAfter(partition, lastEventOffset);
+  private CompletionStage<Long> findLastWrite(
+      JournalStores.Started started, int partition, String persistenceId) {
+    return started
+        .partitions()
+        .readHead(partition, StreamId.Kind.STATE.of(persistenceId).key())
+        .thenCombine(
+            started.events().readHead(persistenceId),
+            (state, events) -> {
+              if (state.offset() < 0 && events.offset() < 0) {
+                throw new JournalException(
+                    ErrorCode.INVALID_REQUEST,
+                    "Entity %s has no events and no state in %s, so there is nothing to wait for. Check its ID and its journal"
+                        .formatted(persistenceId, stores.journal().topic()));
+              }
+              return state.offset();
+            })
+        .thenCombine(started.events().lastEventOffset(persistenceId), Math::max);
   }
 
   /** Computes an entity's past state by applying its events up to a point in time. */

@@ -85,7 +85,7 @@ class FailingEventsTest {
     assertMessageContains(failureOf(outbox.skip(idIn("Poison", 0), 3)), "nothing was skipped");
     result(outbox.skip(idIn("Poison", 0), 2));
     IntStream.range(1, bad.size())
-        .mapToObj(it -> ReplicatedJournal.get(system).purgeWithoutWaiting(idIn("Poison", it)))
+        .mapToObj(it -> ReplicatedJournal.get(system).purgeAndDropUnread(idIn("Poison", it)))
         .toList()
         .forEach(SharedNode::result);
 
@@ -129,7 +129,7 @@ class FailingEventsTest {
 
   @Test
   @Tag("long")
-  void an_outbox_rejects_a_change_of_its_entity_type_until_the_outbox_is_removed() {
+  void an_outbox_rejects_a_change_of_its_entity_type() {
     kit.createTopic("retyped", 1);
     Notebook.of(system, "Right|1", "tenant.journal", "").write("passed");
     Notebook.of(system, "Wrong|1", "tenant.journal", "").write("first");
@@ -138,13 +138,10 @@ class FailingEventsTest {
     wrong.stop();
 
     Outbox rejected = retyped("Right");
-    await().atMost(LONG).until(FailingEventsTest::failures, it -> it.contains("type 'Wrong'"));
+    await()
+        .atMost(LONG)
+        .until(FailingEventsTest::failures, it -> it.contains("has read events/type/Wrong"));
     rejected.stop();
-    result(Outbox.remove(system, "tenant.journal", "retyped"));
-    Outbox right = retyped("Right");
-
-    assertEquals(List.of("first", "passed"), SharedNode.awaitMessages(kit, "retyped", 2));
-    right.stop();
     result(Outbox.remove(system, "tenant.journal", "retyped"));
   }
 }

@@ -248,7 +248,7 @@ class JournalQueriesTest {
     Notebook.of("Jdbc|1").write("a", "b", "c");
     result(
         ReplicatedJournal.get(system)
-            .awaitProjection("Jdbc|1", () -> ProjectionManagement.get(system).getOffset(id), LONG));
+            .awaitProjection("Jdbc|1", id, ProjectionManagement.get(system)::getOffset, LONG));
 
     assertEquals(List.of("a", "b", "c"), seen.events);
     running.tell(ProjectionBehavior.stopMessage());

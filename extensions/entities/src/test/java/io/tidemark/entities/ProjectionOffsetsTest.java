@@ -6,7 +6,6 @@ import static io.tidemark.entities.SharedNode.result;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import akka.Done;
 import akka.persistence.journal.Tagged;
 import akka.persistence.query.EventEnvelope;
 import akka.persistence.query.Offset;
@@ -22,10 +21,8 @@ import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
-import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -56,8 +53,11 @@ class ProjectionOffsetsTest {
     return result(offsets.call(store -> store.replace(old, record)));
   }
 
-  private List<String> behind(String persistenceId) {
-    return result(offsets.projectionsBehind(journal, persistenceId));
+  private long totalLagOf(String name) {
+    return result(offsets.list()).stream()
+        .filter(it -> it.id().name().equals(name))
+        .mapToLong(this::lagOf)
+        .sum();
   }
 
   private long lagOf(StoredProjection projection) {
@@ -74,16 +74,12 @@ class ProjectionOffsetsTest {
         .write("without the tag");
     List<EventEnvelope> events =
         all(JournalQueries.get(SharedNode.system).currentEventsByTag("backlog", Offset.noOffset()));
-    assertEquals(List.of("tagged"), behind("Backlog|1"));
-    assertEquals(List.of(), behind("Backlog|2"));
     assertEquals(2, lagOf(projection));
 
     projection = save(projection, events.get(0).offset());
-    assertEquals(List.of("tagged"), behind("Backlog|1"));
     assertEquals(1, lagOf(projection));
 
     projection = save(projection, events.get(1).offset());
-    assertEquals(List.of(), behind("Backlog|1"));
     assertEquals(0, lagOf(projection));
   }
 
@@ -96,29 +92,11 @@ class ProjectionOffsetsTest {
             .toList();
     result(offsets.call(store -> store.register(ids)));
     Notebook.of("Unstarted|1").write("a");
-    assertEquals(List.of("sliced"), behind("Unstarted|1"));
+    assertEquals(1, totalLagOf("sliced"));
 
-    result(offsets.call(store -> store.remove("sliced")));
+    result(offsets.call(store -> store.retire("sliced")));
 
-    assertEquals(List.of(), behind("Unstarted|1"));
-  }
-
-  @Test
-  void a_purge_waits_for_a_lagging_projection_and_names_the_projection_on_timeout() {
-    Query query = queryOf(IndexKey.tag(StreamId.Kind.EVENTS, "closing"));
-    StoredProjection projection = start(new ProjectionRecordId.Instance("mail", "0"), query);
-    Notebook.of("Projected|1").write(new Tagged("closed", Set.of("closing")));
-    ReplicatedJournal entities = ReplicatedJournal.get(SharedNode.system);
-
-    CompletionStage<Done> patient = entities.purge("Projected|1", Duration.ofSeconds(80));
-    Throwable impatient = failureOf(entities.purge("Projected|1", Duration.ofMillis(200)));
-
-    SharedNode.assertMessageContains(impatient, "Projected|1", "the projection 'mail'");
-    List<EventEnvelope> events =
-        all(JournalQueries.get(SharedNode.system).currentEventsByTag("closing", Offset.noOffset()));
-    save(projection, events.get(0).offset());
-    result(patient);
-    assertEquals(List.of(), Notebook.of("Projected|1").recovered());
+    assertEquals(0, totalLagOf("sliced"));
   }
 
   @Test

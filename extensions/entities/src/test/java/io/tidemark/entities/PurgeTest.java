@@ -1,32 +1,28 @@
 package io.tidemark.entities;
 
-import static io.tidemark.entities.SharedNode.assertMessageContains;
 import static io.tidemark.entities.SharedNode.awaitMessages;
-import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.kit;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
-import akka.Done;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.entities.internal.journal.JournalStores;
-import io.tidemark.internal.entityjournal.JournalCommand;
-import io.tidemark.internal.entityjournal.JournalTopic;
-import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.serialization.Serializer;
-import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletionStage;
-import java.util.stream.IntStream;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** A purge must not erase events that an outbox has yet to publish. */
+/** A purge completes at once, and the outboxes that began before it still publish its events. */
 @ExtendWith(SharedNode.class)
 @Tag("long")
 class PurgeTest {
@@ -49,7 +45,7 @@ class PurgeTest {
             name,
             ProducerSettings.create(
                 Tidemark.get(system).client(), Serializer.string(), Serializer.string()),
-            envelope -> List.of(new ProducerRecord<>(name, envelope.event())));
+            envelope -> List.of(new ProducerRecord<>(name, envelope.event().strip())));
   }
 
   @AfterEach
@@ -59,7 +55,7 @@ class PurgeTest {
   }
 
   @Test
-  void a_purge_right_after_the_first_start_of_an_outbox_waits_until_the_events_are_published() {
+  void a_purge_right_after_the_first_start_of_an_outbox_still_lets_the_outbox_publish_the_events() {
     Notebook.of("Fresh|1").write("closed");
     createOutbox("Fresh");
 
@@ -70,64 +66,82 @@ class PurgeTest {
   }
 
   @Test
-  void a_purge_waits_until_a_stopped_outbox_has_published_even_deleted_events() {
+  void a_stopped_outbox_publishes_deleted_large_and_purged_events_even_after_a_compaction() {
     createOutbox("Closing");
     Notebook account = Notebook.of("Closing|1").write("opened");
     awaitMessages(kit, name, 1);
     result(outbox.stop());
     account.write("closed").deleteEventsTo(2);
+    account.write("large" + " ".repeat(1 << 20));
 
-    CompletionStage<Done> purged = journal.purge("Closing|1");
+    result(journal.purge("Closing|1"));
+    assertThat(Notebook.of("Closing|1").recovered()).isEmpty();
+    var admin = kit.client().admin();
+    result(admin.alterTopicConfigs("__journal", Map.of("min.compaction.lag.ms", "0"), List.of()));
+    try {
+      result(admin.compact("__journal"));
+    } finally {
+      result(
+          admin.alterTopicConfigs(
+              "__journal", Map.of("min.compaction.lag.ms", "86400000"), List.of()));
+    }
     startOutbox();
-    result(purged);
 
-    Notebook.of("Closing|1").write("reopened");
-    assertThat(awaitMessages(kit, name, 2)).startsWith("opened", "closed");
+    assertThat(awaitMessages(kit, name, 3)).containsExactly("opened", "closed", "large");
   }
 
   @Test
-  void a_purge_times_out_and_names_the_stopped_outbox_but_purge_without_waiting_succeeds() {
-    createOutbox("Stopped");
-    Notebook.of("Stopped|published").write("published");
+  void an_outbox_publishes_neither_dropped_events_nor_those_of_a_purge_before_its_first_start() {
+    Notebook.of("Late|1").write("purged before the start");
+    result(journal.purge("Late|1"));
+    createOutbox("Late");
+    Notebook.of("Late|1").write("first");
     awaitMessages(kit, name, 1);
     result(outbox.stop());
-    Notebook.of("Stopped|unpublished").write("unpublished");
-    Notebook.of(otherTypeInPartitionOf("Stopped|published")).write("of another type");
+    Notebook.of("Late|1").write("dropped");
 
-    Throwable failure = failureOf(journal.purge("Stopped|unpublished", Duration.ofMillis(200)));
+    result(journal.purge("Late|1"));
+    result(journal.purgeAndDropUnread("Late|1"));
+    Notebook.of("Late|1").write("last");
+    startOutbox();
 
-    assertMessageContains(
-        failure, "Stopped|unpublished", "the outbox 'Stopped'", "purgeWithoutWaiting");
-    assertThat(Notebook.of("Stopped|unpublished").recovered()).hasSize(1);
-    result(journal.purge("Stopped|published"));
-    result(journal.purge(otherTypeInPartitionOf("Stopped|published")));
-    result(journal.purgeWithoutWaiting("Stopped|unpublished"));
-    assertThat(Notebook.of("Stopped|unpublished").recovered()).isEmpty();
-  }
-
-  private static String otherTypeInPartitionOf(String persistenceId) {
-    int partition = JournalTopic.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of(persistenceId));
-    return IntStream.range(0, 10_000)
-        .mapToObj(number -> "Unrelated|" + number)
-        .filter(id -> JournalTopic.DEFAULT.partitionOf(StreamId.Kind.EVENTS.of(id)) == partition)
-        .findFirst()
-        .orElseThrow();
+    assertThat(awaitMessages(kit, name, 2)).containsExactly("first", "last");
   }
 
   @Test
-  void a_conditional_purge_erases_nothing_if_the_entity_has_written_since_the_check() {
-    createOutbox("Racing");
-    Notebook entity = Notebook.of("Racing|1").write("checked");
-    JournalStores stores = JournalStores.of(system);
-    long checked = result(stores.call(it -> it.events().readHead("Racing|1"))).offset();
-    entity.write("unchecked");
+  void an_outbox_that_is_removed_while_it_runs_publishes_nothing_more() {
+    createOutbox("Retired");
+    Notebook entity = Notebook.of("Retired|1").write("before");
+    awaitMessages(kit, name, 1);
 
-    var purge = new JournalCommand.Purge("Racing|1", "", checked, -1);
+    result(Outbox.remove(system, name));
+    entity.write("after");
+    result(outbox.stop());
+    startOutbox();
 
-    boolean erased = result(stores.call(it -> it.events().purge(purge)));
+    await()
+        .atMost(SharedNode.LONG)
+        .until(
+            () -> BackgroundFailures.get(system).current().toString(),
+            it -> it.contains("outbox/Retired was retired"));
+    assertThat(awaitMessages(kit, name, 1)).containsExactly("before");
+  }
 
-    assertThat(erased).isFalse();
-    assertThat(Notebook.of("Racing|1").recovered()).hasSize(2);
-    awaitMessages(kit, name, 2);
+  @Test
+  void a_purge_erases_a_snapshot_that_the_entity_has_saved_in_another_journal() {
+    createOutbox("Split");
+    JournalStores tenant = JournalStores.of(system, "tenant.journal");
+    Notebook.of(system, "Split|1", "tenant.journal", "")
+        .write("personal")
+        .storeSnapshot("personal");
+    var snapshots =
+        result(
+            JournalStores.of(system).call(it -> CompletableFuture.completedFuture(it.snapshots())));
+    assertThat(result(snapshots.load("Split|1", JournalRecord.SnapshotRange.ALL))).isPresent();
+
+    result(ReplicatedJournal.get(system, "tenant.journal").purge("Split|1"));
+
+    assertThat(result(snapshots.load("Split|1", JournalRecord.SnapshotRange.ALL))).isEmpty();
+    assertThat(result(tenant.call(it -> it.events().readHead("Split|1"))).offset()).isNegative();
   }
 }

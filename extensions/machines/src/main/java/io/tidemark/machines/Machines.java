@@ -11,6 +11,7 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.internal.session.SessionClient;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.hosting.Readers;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.hosting.StandbyHost;
 import io.tidemark.cluster.internal.hosting.TopicDeclaration;
@@ -245,7 +246,8 @@ public final class Machines implements Extension {
     standbys.host(
         declaredTopic,
         ApplicationDispatcher.ID,
-        host -> new MachineHost<>(logic, host, UUID.randomUUID(), attempts));
+        host ->
+            new MachineHost<>(logic, host, UUID.randomUUID(), attempts, Readers.maxWait(system)));
     if (!calls.equals(ExternalCalls.none())) {
       new ExternalCallShutdown(system, type.name(), attempts).register();
     }

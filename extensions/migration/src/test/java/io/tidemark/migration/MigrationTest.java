@@ -205,9 +205,11 @@ class MigrationTest {
     List.of("purged", "retained", "cleaned").forEach(it -> old.notebook(it).write(1, 2));
     result(old.migrationTo(own).finish());
     result(
-        JournalStores.of(own.system(), "adopted.journal").call(it -> it.events().purge("purged")));
+        JournalStores.of(own.system(), "adopted.journal")
+            .call(it -> it.events().purge("purged", "", false)));
     result(
-        JournalStores.of(own.system(), "retired.journal").call(it -> it.events().purge("cleaned")));
+        JournalStores.of(own.system(), "retired.journal")
+            .call(it -> it.events().purge("cleaned", "", false)));
     own.notebook("retained").storeSnapshot("all").deleteEventsTo(1);
     own.notebook("new").storeSnapshot("only");
 

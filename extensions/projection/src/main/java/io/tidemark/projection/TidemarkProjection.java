@@ -13,8 +13,12 @@ import akka.projection.javadsl.GroupedProjection;
 import akka.projection.javadsl.Handler;
 import akka.projection.javadsl.SourceProvider;
 import akka.stream.javadsl.FlowWithContext;
+import io.tidemark.cluster.internal.hosting.Readers;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.internal.projection.ProjectionOffsets;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
+import io.tidemark.internal.readers.Registration.Status;
 import io.tidemark.projection.internal.AnySourceProvider;
 import io.tidemark.projection.internal.ProjectionDefinition;
 import java.util.List;
@@ -111,9 +115,9 @@ public final class TidemarkProjection {
   }
 
   /**
-   * Deletes the offsets and pause flags of all instances of a projection that you no longer run.
-   * Until then, the cluster's status shows its growing lag, and a purge waits for it. Stop the
-   * projection on all nodes first, because a running instance would start again from the beginning.
+   * Retires a projection that you no longer need, so that compaction no longer waits for it and the
+   * cluster's status no longer lists it. The name cannot be used again: an instance that still
+   * runs, or that returns with a rollback, fails without handling further events.
    *
    * @param name the name in the projection's {@code ProjectionId}s. An unknown name has no effect
    * @return a stage that fails with a {@code JournalException} if the journal is unavailable, in
@@ -122,10 +126,15 @@ public final class TidemarkProjection {
   public static CompletionStage<Done> remove(ClassicActorSystemProvider system, String name) {
     ProjectionDefinition.requireJournal();
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+    // The read waits until the node has the metadata that lists the journals.
     return ApplicationDispatcher.pool(typed)
         .deliver(
             ProjectionOffsets.get(typed)
-                .call(store -> store.remove(name).thenApply(removed -> Done.getInstance())));
+                .call(store -> store.read(new ProjectionRecordId.Migrated(name)))
+                .thenCompose(
+                    hasMetadata ->
+                        new Readers(Node.of(typed)).setProjectionStatus(name, Status.RETIRED))
+                .thenApply(isKnown -> Done.done()));
   }
 
   private static <O, E> AnySourceProvider<O, E> adapt(SourceProvider<O, E> provider) {

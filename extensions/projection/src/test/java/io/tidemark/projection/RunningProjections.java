@@ -17,6 +17,7 @@ import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.projection.ProjectionOffsets;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionBacklog;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.supervision.BackgroundFailures;
@@ -68,10 +69,26 @@ final class RunningProjections {
     running.clear();
   }
 
-  /** Returns the projections for which a purge of the entity would wait. */
+  /** Returns the projections that have yet to process a write of the entity. */
   List<String> laggingProjections(String persistenceId) {
-    return result(
-        ProjectionOffsets.get(system).projectionsBehind(JournalStores.of(system), persistenceId));
+    ProjectionBacklog backlog =
+        result(
+            JournalStores.of(system)
+                .call(
+                    it ->
+                        CompletableFuture.completedFuture(new ProjectionBacklog(it.partitions()))));
+    String type = StreamId.Kind.EVENTS.of(persistenceId).entityType();
+    return result(ProjectionOffsets.get(system).list()).stream()
+        .filter(backlog::isSourceOf)
+        .filter(
+            it ->
+                it.trackedQuery()
+                    .filter(query -> query.isBySlices() && !query.selection().name().equals(type))
+                    .isEmpty())
+        .filter(it -> result(backlog.isBehind(it, persistenceId::equals)))
+        .map(it -> it.id().name())
+        .distinct()
+        .toList();
   }
 
   void awaitCaughtUp(String persistenceId) {

@@ -1,8 +1,6 @@
 package io.tidemark.projection;
 
 import static io.tidemark.entities.JournalQueries.IDENTIFIER;
-import static io.tidemark.entities.SharedNode.assertMessageContains;
-import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.projection.RunningProjections.AWAIT_TIMEOUT;
 import static io.tidemark.projection.RunningProjections.eventually;
@@ -387,7 +385,7 @@ class TidemarkProjectionTest {
     Notebook entity = entity(name + "|1").write(new Tagged("a", Set.of(name)));
     result(
         ReplicatedJournal.get(system)
-            .awaitProjection(name + "|1", () -> management.getOffset(id), AWAIT_TIMEOUT));
+            .awaitProjection(name + "|1", id, management::getOffset, AWAIT_TIMEOUT));
     JournalOffset afterFirst = result(management.<JournalOffset>getOffset(id)).orElseThrow();
     entity.write(new Tagged("b", Set.of(name)));
     Instant beforeThird = nextMillisecond();
@@ -546,7 +544,7 @@ class TidemarkProjectionTest {
 
   @Test
   @Tag("long")
-  void a_purge_waits_for_a_stopped_projection_that_began_with_a_finite_query() {
+  void a_stopped_projection_that_began_with_a_finite_query_receives_purged_events() {
     ProjectionId id = ProjectionId.of("Backfilled", "0");
     SourceProvider<Offset, EventEnvelope<String>> current =
         new QueryProvider<>(
@@ -563,69 +561,9 @@ class TidemarkProjectionTest {
     entity("Backfilled|1").write("closed");
 
     assertEquals(List.of("Backfilled"), projections.laggingProjections("Backfilled|1"));
-    assertPurgeWaitsFor(
-        id,
-        "Backfilled|1",
-        () -> projections.start(projection(id, slices("Backfilled", 0, 1023), recording())));
+    result(ReplicatedJournal.get(system).purge("Backfilled|1"));
+    projections.start(projection(id, slices("Backfilled", 0, 1023), recording()));
     assertSeenOnceStopped(List.of("closed"));
-  }
-
-  @ParameterizedTest
-  @CsvSource({"StartingBySlices", "StartingByTag"})
-  @Tag("long")
-  void a_purge_waits_for_a_new_projection_whose_handler_has_not_started_yet(String name) {
-    entity(name + "|1").write(new Tagged("closed", Set.of(name)));
-    ProjectionId id = ProjectionId.of(name, "0");
-    CompletableFuture<Done> mayStart = new CompletableFuture<>();
-    if (name.equals("StartingByTag")) {
-      var provider = EventSourcedProvider.<String>eventsByTag(system, IDENTIFIER, name);
-      projections.start(TidemarkProjection.atLeastOnce(id, provider, () -> startingAt(mayStart)));
-    } else {
-      projections.start(projection(id, slices(name, 0, 1023), startingAt(mayStart)));
-    }
-    projections.awaitManageable(id);
-
-    assertEquals(List.of(name), projections.laggingProjections(name + "|1"));
-    assertEquals(List.of(), projections.laggingProjections("Unrelated|1"));
-    assertPurgeWaitsFor(id, name + "|1", () -> mayStart.complete(Done.done()));
-    assertEquals(List.of("processed"), seen);
-  }
-
-  /**
-   * Checks that a purge erases nothing while the projection lags, and erases the entity once the
-   * projection has been allowed to catch up.
-   */
-  private void assertPurgeWaitsFor(ProjectionId id, String persistenceId, Runnable letCatchUp) {
-    ReplicatedJournal journal = ReplicatedJournal.get(system);
-    assertMessageContains(
-        failureOf(journal.purge(persistenceId, Duration.ZERO)),
-        "was not purged",
-        "the projection '" + id.name() + "'");
-    assertThat(recoveredEvents(persistenceId)).isNotEmpty();
-
-    CompletionStage<Done> purged = journal.purge(persistenceId, AWAIT_TIMEOUT);
-    letCatchUp.run();
-    result(purged);
-    assertThat(recoveredEvents(persistenceId)).isEmpty();
-  }
-
-  private List<?> recoveredEvents(String persistenceId) {
-    return Notebook.of(system, persistenceId, "", "").recovered();
-  }
-
-  private <E> Handler<E> startingAt(CompletionStage<Done> mayStart) {
-    return new Handler<>() {
-      @Override
-      public CompletionStage<Done> start() {
-        return mayStart;
-      }
-
-      @Override
-      public CompletionStage<Done> process(E envelope) {
-        seen.add("processed");
-        return mayStart;
-      }
-    };
   }
 
   @Test
@@ -740,7 +678,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void a_projection_rejects_a_change_of_its_entity_type_until_the_projection_is_removed() {
+  void a_projection_rejects_a_change_of_its_entity_type() {
     ProjectionId id = ProjectionId.of("Retyped", "0");
     entity("Right|1").write("right");
     entity("Wrong|1").write("wrong");
@@ -749,11 +687,7 @@ class TidemarkProjectionTest {
 
     projections.start(projection(id, slices("Right", 0, 1023), recording()));
     eventually().until(projections::failures, it -> it.contains("the events of the type 'Wrong'"));
-    projections.stopAll();
-    result(TidemarkProjection.remove(system, "Retyped"));
-    projections.start(projection(id, slices("Right", 0, 1023), recording()));
-
-    assertSeenOnceStopped(List.of("right"));
+    assertThat(seen).isEmpty();
   }
 
   @ParameterizedTest

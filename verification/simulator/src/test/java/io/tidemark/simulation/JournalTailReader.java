@@ -11,6 +11,8 @@ import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.protocol.OperationKind;
+import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
 import java.util.concurrent.CompletableFuture;
@@ -54,7 +56,11 @@ public final class JournalTailReader {
   }
 
   public CompletableFuture<?> setCompactionLimit() {
-    return port.runCommand(0, new JournalCommand.SetCompactionLimit("outbox", position.offset()))
+    ReaderId reader = IndexKey.all(StreamId.Kind.EVENTS).readerId("outbox/simulated");
+    return port.runCommand(
+            0,
+            new JournalCommand.RegisterReader(
+                reader, Registration.Instance.NONE, position.offset()))
         .thenRun(() -> limitSetAtOffset = limitSetAtOffset < 0 ? history().end() : limitSetAtOffset)
         .toCompletableFuture();
   }

@@ -28,6 +28,7 @@ final class CommandOverview {
 
       Repair:
         skip-event           Let an outbox skip the event at which it fails.
+        reader               Retire or resume an outbox or a projection.
         release-lock         Take a lock from its holder.
         quorum               Repair, recover or fork the quorum of stopped nodes.
 

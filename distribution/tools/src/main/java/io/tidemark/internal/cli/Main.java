@@ -5,6 +5,7 @@ import io.tidemark.internal.cli.admin.HistoryCommand;
 import io.tidemark.internal.cli.admin.MachineCommand;
 import io.tidemark.internal.cli.admin.PartitionCommand;
 import io.tidemark.internal.cli.admin.RaiseFeatureLevelCommand;
+import io.tidemark.internal.cli.admin.ReaderCommand;
 import io.tidemark.internal.cli.admin.ReleaseLockCommand;
 import io.tidemark.internal.cli.admin.RemoveMachineTypeCommand;
 import io.tidemark.internal.cli.admin.RestoreCommand;
@@ -40,6 +41,7 @@ import picocli.CommandLine.Command;
       RaiseFeatureLevelCommand.class,
       HistoryCommand.class,
       SkipEventCommand.class,
+      ReaderCommand.class,
       MachineCommand.class,
       ReleaseLockCommand.class,
       RemoveMachineTypeCommand.class,

@@ -83,6 +83,6 @@ final class PopularityProjection {
         idOf(ranges.stream().filter(range -> slice <= range.second()).findFirst().orElseThrow());
     return ReplicatedJournal.get(system)
         .awaitProjection(
-            persistenceId, () -> ProjectionManagement.get(system).getOffset(instance), timeout);
+            persistenceId, instance, ProjectionManagement.get(system)::getOffset, timeout);
   }
 }

@@ -4,16 +4,20 @@ import akka.Done;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.protocol.OperationKind;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.machines.internal.core.OutboxRequest;
 import io.tidemark.machines.internal.core.OutboxRequest.FindResumeOffset;
-import io.tidemark.machines.internal.core.OutboxRequest.RemoveLimit;
 import io.tidemark.machines.internal.core.OutboxRequest.ReportFailure;
 import io.tidemark.machines.internal.core.OutboxRequest.SetLimit;
+import io.tidemark.machines.internal.core.OutboxRequest.SetStatus;
 import io.tidemark.machines.internal.core.OutboxRequest.SkipEvent;
 import io.tidemark.machines.internal.core.model.MachineCall;
+import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.Payload;
+import java.nio.ByteBuffer;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntUnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reports an outbox's progress and failures to the partitions that it reads. An outbox publishes
@@ -29,9 +33,17 @@ public record OutboxClient(RuntimeRequestSender sender, String outboxName) {
     return sendForLong(new SetLimit(offset), count -> partition);
   }
 
-  /** Lets a partition compact its events without waiting for this outbox any longer. */
-  public CompletionStage<?> removeCompactionLimit(int partition) {
-    return send(new RemoveLimit(), count -> partition);
+  /** Retires or resumes the outbox in a partition, and returns whether it is registered there. */
+  public CompletionStage<Boolean> setStatus(int partition, Registration.Status status) {
+    return sendForLong(new SetStatus(status), count -> partition).thenApply(it -> it != 0);
+  }
+
+  /** Returns whether a record of the state machines' topic retires this outbox. */
+  public boolean isRetiredBy(ByteBuffer key, @Nullable ByteBuffer value) {
+    return value != null
+        && MachineRecords.kindOf(key) == OutboxRequest.RECORD_KIND
+        && key.equals(OutboxRequest.registrationKey(outboxName))
+        && Registration.decode(value.duplicate()).status() == Registration.Status.RETIRED;
   }
 
   /**

@@ -45,6 +45,7 @@ final class FailureReporter<E> extends StatusObserver<E> {
   /** The last exception of the handler, whose report names the event. */
   private @Nullable Throwable handlerFailure;
 
+  private int depositions;
   private boolean isRestarting;
   private boolean isClosed;
 
@@ -101,8 +102,10 @@ final class FailureReporter<E> extends StatusObserver<E> {
     synchronized (this) {
       isRestarting = true;
       boolean isReported = reportedReason != null && failure.equals(handlerFailure);
-      // Being deposed is a normal part of a rolling deployment.
-      if (!isReported && !ProjectionStore.isConflict(failure)) {
+      // Being deposed is a normal part of a failover. If it keeps happening, two projections with
+      // different numbers of instances may have the same name.
+      boolean isNormal = ProjectionStore.isConflict(failure) && ++depositions <= 2;
+      if (!isReported && !isNormal) {
         reportFailure(describeStreamFailure(failure));
       }
     }

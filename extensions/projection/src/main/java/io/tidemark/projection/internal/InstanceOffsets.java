@@ -71,48 +71,7 @@ final class InstanceOffsets {
    * revision of it, which fences its previous writer.
    */
   CompletionStage<StoredProjection> takeOver(UnaryOperator<ProjectionRecord> change) {
-    return store.call(it -> it.register(List.of(id)).thenCompose(done -> it.takeOver(id, change)));
-  }
-
-  /**
-   * Stores the query of an instance that has never run, so that a purge waits for the instance
-   * before its handler has started. The stage never fails, because a query that starts stores
-   * itself again.
-   */
-  CompletionStage<?> registerIfNew(ActorSystem<?> system) {
-    CompletionStage<?> registered =
-        store
-            .call(it -> it.read(id))
-            .thenCompose(
-                instance -> {
-                  ProjectionRecord record = instance.record();
-                  if (!record.source().equals(ProjectionSource.UNKNOWN)
-                      || !record.offset().isEmpty()) {
-                    return CompletableFuture.completedFuture(null);
-                  }
-                  return QueryProbe.queryOf(provider, system)
-                      .thenCompose(query -> register(instance, query));
-                })
-            .exceptionally(failure -> null);
-    store.trackRegistration(registered);
-    return registered;
-  }
-
-  /**
-   * Adds the records for a new instance's query to the journal's list of projections. It does
-   * nothing if the query is unknown, or if its slices cover only part of a partition.
-   */
-  private CompletionStage<Void> register(StoredProjection instance, Optional<Query> query) {
-    if (query.isEmpty() || query.get().splitsPartition()) {
-      return CompletableFuture.completedFuture(null);
-    }
-    if (query.get().isBySlices()) {
-      return store.call(it -> it.register(idsOfAllPartitions(query.get())));
-    }
-    ProjectionRecord record = instance.record().withSource(query.get());
-    return store
-        .call(it -> it.register(List.of(id)).thenCompose(done -> it.replace(instance, record)))
-        .thenApply(written -> null);
+    return store.call(it -> it.registerStart(id).thenCompose(done -> it.takeOver(id, change)));
   }
 
   /**

@@ -65,7 +65,10 @@ final class OffsetWriter implements QueryObserver {
   /** The journal query that feeds the projection, or null until such a query has started. */
   private volatile @Nullable Query query;
 
-  private volatile boolean isClosed;
+  /** The registration for that query, or null until the query has started. */
+  private volatile @Nullable JournalRegistration registration;
+
+  private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   OffsetWriter(InstanceOffsets offsets) {
     this.offsets = offsets;
@@ -85,7 +88,7 @@ final class OffsetWriter implements QueryObserver {
         .read(new ProjectionRecordId.Migrated(offsets.id.name()))
         .thenCompose(
             migrationRecord -> {
-              migratedProgress = migrationRecord;
+              migratedProgress = requireNotRetired(migrationRecord);
               requireOpen();
               return offsets.takeOver(this::initializeRecord);
             })
@@ -107,12 +110,22 @@ final class OffsetWriter implements QueryObserver {
    * is known.
    */
   private ProjectionRecord initializeRecord(ProjectionRecord old) {
-    ProjectionRecord record = old;
+    ProjectionRecord record = requireNotRetired(old);
     if (old.phase() == Phase.NEW && !migratedProgress.offset().isEmpty()) {
       record = old.withProgress(Phase.SAVED, List.of(), migratedProgress.offset());
     }
     ProjectionSource source = offsets.providerSource();
     return source.equals(ProjectionSource.UNKNOWN) ? record : record.withSource(source);
+  }
+
+  private ProjectionRecord requireNotRetired(ProjectionRecord record) {
+    if (record.phase() == Phase.RETIRED) {
+      throw new JournalException(
+          ErrorCode.INVALID_CONFIG,
+          offsets.id.describe()
+              + " was retired, so it handles nothing. Stop it, or give it a new name");
+    }
+    return record;
   }
 
   /**
@@ -141,7 +154,12 @@ final class OffsetWriter implements QueryObserver {
    * fence its successor.
    */
   void close() {
-    isClosed = true;
+    closed.complete(null);
+  }
+
+  @Override
+  public String projectionName() {
+    return offsets.id.name();
   }
 
   @Override
@@ -170,6 +188,7 @@ final class OffsetWriter implements QueryObserver {
         () -> {
           validateQuery(startingQuery);
           return requireJournalOpen(journal, startingQuery)
+              .thenCompose(done -> register(journal, startingQuery))
               .thenCompose(done -> storeStartPositions(startingQuery, start))
               .thenApply(
                   records -> {
@@ -198,7 +217,7 @@ final class OffsetWriter implements QueryObserver {
         && instanceRecord().source() instanceof Query previousQuery
         && !previousQuery.selectsSameAs(startingQuery)) {
       throw new IllegalArgumentException(
-          "%s has an offset for %s, so it would skip some of %s. Give the projection a new name, or stop it and call TidemarkProjection.remove"
+          "%s has an offset for %s, so it would skip some of %s. Give the projection a new name"
               .formatted(
                   offsets.id.describe(), previousQuery.describe(), startingQuery.describe()));
     }
@@ -217,6 +236,26 @@ final class OffsetWriter implements QueryObserver {
   }
 
   /**
+   * Registers the instance in the journal, and starts to advance its compaction limits. An instance
+   * that has run with this query is registered already, so it can restart while a partition is
+   * down.
+   */
+  private CompletionStage<?> register(JournalStores journal, Query startingQuery) {
+    if (registration != null) {
+      return CompletableFuture.completedFuture(null);
+    }
+    var created = new JournalRegistration(journal, offsets.id, startingQuery);
+    boolean hasRun = instanceRecord().source().equals(startingQuery);
+    return (hasRun ? CompletableFuture.completedFuture(null) : created.register())
+        .thenRun(
+            () -> {
+              registration = created;
+              closed.thenRun(
+                  created.followSavedOffsets(() -> List.copyOf(ownedRecords.values()))::cancel);
+            });
+  }
+
+  /**
    * Stores where the query begins in each partition, and returns the records with those positions.
    * A query by slices first takes over the record of each of its partitions.
    */
@@ -229,7 +268,7 @@ final class OffsetWriter implements QueryObserver {
           .thenCompose(record -> write(offsets.id, record))
           .thenApply(List::of);
     }
-    // Register all partitions, so that the lag and a purge also count instances that never start.
+    // Register all partitions, so that the lag also counts instances that never start.
     List<ProjectionRecordId.Slices> allPartitionIds = offsets.idsOfAllPartitions(startingQuery);
     List<ProjectionRecordId.Slices> ownPartitionIds =
         startingQuery.partitions().stream().map(allPartitionIds::get).toList();
@@ -253,7 +292,7 @@ final class OffsetWriter implements QueryObserver {
     requireOpen();
     return offsets
         .store
-        .call(store -> store.takeOver(id, old -> old))
+        .call(store -> store.takeOver(id, this::requireNotRetired))
         .thenCompose(
             partition -> {
               ownedRecords.put(id, partition);
@@ -359,13 +398,19 @@ final class OffsetWriter implements QueryObserver {
                 Phase.SAVED,
                 List.of(),
                 offsets.serializer.serialize(offset, instanceRecord().offset()));
-    // Positions in a query will not advance any more, so neither the lag nor a purge may use them.
+    // Positions in a query will not advance any more, so neither the lag nor compaction may use
+    // them.
     List<ProjectionRecordId> partitions =
         ownedRecords.values().stream()
             .filter(it -> !it.id().equals(offsets.id) && it.trackedQuery().isPresent())
             .map(StoredProjection::id)
             .toList();
-    return Stages.traverse(partitions, id -> write(id, ProjectionRecord.NEW))
+    JournalRegistration tracked = registration;
+    boolean endsTracking = instanceRecord().source() instanceof Query;
+    return (tracked != null && endsTracking
+            ? tracked.stopTracking()
+            : CompletableFuture.completedFuture(null))
+        .thenCompose(released -> Stages.traverse(partitions, id -> write(id, ProjectionRecord.NEW)))
         .thenCompose(written -> write(offsets.id, record))
         .thenApply(written -> null);
   }
@@ -403,7 +448,7 @@ final class OffsetWriter implements QueryObserver {
   }
 
   private void requireOpen() {
-    if (isClosed) {
+    if (closed.isDone()) {
       throw new IllegalStateException(offsets.id.describe() + " was stopped while it was starting");
     }
   }

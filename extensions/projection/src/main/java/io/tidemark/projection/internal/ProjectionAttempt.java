@@ -12,7 +12,6 @@ import akka.projection.internal.ProjectionSettings;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.dispatch.FailureCauses;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import scala.Option;
 import scala.concurrent.ExecutionContext;
@@ -71,7 +70,10 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
             .thenCompose(
                 instance -> {
                   if (instance.isPaused()) {
-                    return CompletableFuture.completedFuture(true);
+                    return offsets
+                        .store
+                        .call(it -> it.registerStart(offsets.id))
+                        .thenApply(listed -> true);
                   }
                   return Services.of(Node.of(system))
                       .whenSideEffectsAllowed()

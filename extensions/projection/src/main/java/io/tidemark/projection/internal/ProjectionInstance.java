@@ -62,9 +62,7 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
             .restartBackoff()
             .orElseGet(() -> ProjectionSettings.apply(system).restartBackoff());
     ForeignStages.detach(
-        Source.completionStage(offsets.registerIfNew(system).thenApply(registered -> backoff))
-            .flatMapConcat(
-                it -> RestartSource.onFailuresWithBackoff(it, this::attemptUnlessStopped))
+        RestartSource.onFailuresWithBackoff(backoff, this::attemptUnlessStopped)
             .via(restartKillSwitch.flow())
             .run(system));
   }

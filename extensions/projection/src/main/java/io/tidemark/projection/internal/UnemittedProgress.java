@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  *
  * <p>A query emits nothing for some of the records that it selects, such as an event that an
- * adapter drops. If such a record were the last, the projection would seem to lag forever, and a
- * purge would wait for it in vain.
+ * adapter drops. If such a record were the last, the projection would seem to lag forever, and
+ * compaction would wait for it in vain.
  *
  * <p>Invariant: the offset after such a record is released only when the projection has processed
  * every element that the query emitted before it.

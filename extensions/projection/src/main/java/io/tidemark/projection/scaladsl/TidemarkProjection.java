@@ -74,8 +74,8 @@ public final class TidemarkProjection {
   }
 
   /**
-   * Deletes the offsets and pause flags of all instances of a projection that you no longer run, as
-   * {@link io.tidemark.projection.TidemarkProjection#remove} does.
+   * Retires a projection that you no longer need, as {@link
+   * io.tidemark.projection.TidemarkProjection#remove} does.
    */
   public static Future<Done> remove(ClassicActorSystemProvider system, String name) {
     return FutureConverters.asScala(io.tidemark.projection.TidemarkProjection.remove(system, name));

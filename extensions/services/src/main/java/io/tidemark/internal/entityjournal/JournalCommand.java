@@ -4,6 +4,8 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.stream.StreamHead;
 import java.nio.ByteBuffer;
@@ -87,17 +89,11 @@ public sealed interface JournalCommand {
    *
    * @param stateTag the tag of the entity's durable state, so that queries by this tag report the
    *     deletion
-   * @param eventsOffset the expected offset of the last record of the entity's events, or {@link
-   *     #ANY}. If it differs, nothing is erased, because an outbox may not have read the newer
-   *     events
-   * @param stateOffset the same for the entity's durable state
+   * @param dropsUnread whether the events are also hidden from the outboxes and projections that
+   *     have yet to process them
    */
-  record Purge(String persistenceId, String stateTag, long eventsOffset, long stateOffset)
-      implements JournalCommand {
-    public Purge(String persistenceId, String stateTag) {
-      this(persistenceId, stateTag, ANY, ANY);
-    }
-  }
+  record Purge(String persistenceId, String stateTag, boolean dropsUnread)
+      implements JournalCommand {}
 
   /**
    * Reads a stream's head for a recovering entity. It is a command rather than a query so that it
@@ -115,13 +111,19 @@ public sealed interface JournalCommand {
   record WithDeadline(long deadlineMs, JournalCommand command) implements JournalCommand {}
 
   /**
-   * Stops log compaction at an offset, so that records are kept until a reader such as an outbox
-   * has processed them. A reader's limit never decreases.
+   * Registers an outbox or a projection, or raises the offset below which it has processed
+   * everything. Log compaction keeps the events from that offset on.
    */
-  record SetCompactionLimit(String reader, long offset) implements JournalCommand {}
+  record RegisterReader(ReaderId reader, Registration.Instance instance, long limit)
+      implements JournalCommand {
+    /** Returns whether this command or a scan has failed because the reader must not read. */
+    public static boolean isRefusal(Throwable failure) {
+      return failure instanceof JournalException it && it.error() == ErrorCode.INVALID_CONFIG;
+    }
+  }
 
-  /** Lets compaction proceed without waiting for a reader that no longer exists. */
-  record RemoveCompactionLimit(String reader) implements JournalCommand {}
+  /** Retires a reader, or resumes an expired one. It is accepted if the name is registered. */
+  record SetReaderStatus(String name, Registration.Status status) implements JournalCommand {}
 
   /**
    * Closes a partition to entities' recoveries and appends during a journal migration, or reopens
@@ -136,7 +138,7 @@ public sealed interface JournalCommand {
    * @param position the log end offset in the reply to a {@link Recover} or to a command that
    *     missed its deadline, and −1 otherwise
    * @param timeMs the leader's timestamp for new records, valid only if the position is not −1
-   * @param compactionLimit the resulting limit in the reply to {@link SetCompactionLimit}, and −1
+   * @param compactionLimit the resulting limit in the reply to {@link RegisterReader}, and −1
    *     otherwise
    */
   record Result(
@@ -154,7 +156,7 @@ public sealed interface JournalCommand {
       this(accepted, head, ABSENT, 0);
     }
 
-    /** Creates the reply to {@link SetCompactionLimit}, with the limit that is now in effect. */
+    /** Creates the reply to {@link RegisterReader}, with the limit that is now in effect. */
     public static Result ofCompactionLimit(long limit) {
       return new Result(/* accepted= */ true, StreamHead.NONE, ABSENT, /* timeMs= */ 0, limit);
     }
@@ -229,15 +231,18 @@ public sealed interface JournalCommand {
                   .writeBytes(entry.value()));
     } else if (this instanceof Purge purge) {
       out.writeVarlong(2).writeString(purge.persistenceId()).writeString(purge.stateTag());
-      out.writeVarlong(purge.eventsOffset()).writeVarlong(purge.stateOffset());
+      out.writeVarlong(purge.dropsUnread() ? 1 : 0);
     } else if (this instanceof Recover recover) {
       out.writeVarlong(4).writeString(recover.key());
     } else if (this instanceof WithDeadline withDeadline) {
       withDeadline.command().write(out.writeVarlong(5).writeVarlong(withDeadline.deadlineMs()));
-    } else if (this instanceof SetCompactionLimit limit) {
-      out.writeVarlong(3).writeString(limit.reader()).writeVarlong(limit.offset());
-    } else if (this instanceof RemoveCompactionLimit removal) {
-      out.writeVarlong(6).writeString(removal.reader());
+    } else if (this instanceof RegisterReader request) {
+      ReaderId.write(out.writeVarlong(3), request.reader())
+          .writeString(request.instance().key())
+          .writeString(request.instance().slices())
+          .writeVarlong(request.limit());
+    } else if (this instanceof SetReaderStatus change) {
+      out.writeVarlong(6).writeString(change.name()).writeString(change.status().name());
     } else if (this instanceof SetClosed change) {
       out.writeVarlong(7).writeVarlong(change.closed() ? 1 : 0);
     } else {
@@ -273,10 +278,14 @@ public sealed interface JournalCommand {
                   it ->
                       new Entry(
                           it.readVarlong(), it.readVarlong(), it.readVarlong(), it.readBytes())));
-      case 2 -> new Purge(in.readString(), in.readString(), in.readVarlong(), in.readVarlong());
-      case 3 -> new SetCompactionLimit(in.readString(), in.readVarlong());
+      case 2 -> new Purge(in.readString(), in.readString(), in.readVarlong() != 0);
+      case 3 ->
+          new RegisterReader(
+              ReaderId.read(in),
+              new Registration.Instance(in.readString(), in.readString()),
+              in.readVarlong());
       case 4 -> new Recover(in.readString());
-      case 6 -> new RemoveCompactionLimit(in.readString());
+      case 6 -> new SetReaderStatus(in.readString(), Registration.Status.valueOf(in.readString()));
       case 7 -> new SetClosed(in.readVarlong() != 0);
       default -> throw NewerFormatException.unknownKind("journal command", kind);
     };

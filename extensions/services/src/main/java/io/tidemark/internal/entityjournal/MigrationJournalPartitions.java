@@ -20,8 +20,8 @@ import java.util.function.Supplier;
  */
 public record MigrationJournalPartitions(JournalPartitions delegate) implements JournalPartitions {
   /**
-   * The name of the compaction limit that marks a partition as closed. While it exists, the
-   * partition accepts no recovery, and only a migration's appends.
+   * The name of the record that marks a partition as closed. While it exists, the partition accepts
+   * no recovery, and only a migration's appends.
    */
   public static final String CLOSED_LIMIT_NAME = "migration";
 

@@ -1,7 +1,9 @@
 package io.tidemark.internal.entityjournal;
 
+import io.tidemark.internal.readers.ReaderId;
 import java.util.Collections;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the records that a replica of the replicated journal returns to a query such as {@code
@@ -10,8 +12,15 @@ import java.util.List;
  *
  * @param needsValues false if the query needs no event or state payloads, as when it lists
  *     persistence IDs, so that the replica may omit them
+ * @param reader the registered outbox or projection that scans, or null for any other query. Only
+ *     such a reader can receive the events of a purged entity
  */
-public record ScanFilter(List<IndexKey> terms, int minSlice, int maxSlice, boolean needsValues) {
+public record ScanFilter(
+    List<IndexKey> terms,
+    int minSlice,
+    int maxSlice,
+    boolean needsValues,
+    @Nullable ReaderId reader) {
   private static final int MAX_INDEX_KEYS = 4;
 
   public ScanFilter {
@@ -26,16 +35,20 @@ public record ScanFilter(List<IndexKey> terms, int minSlice, int maxSlice, boole
   }
 
   public static ScanFilter of(IndexKey... indexKeys) {
-    return new ScanFilter(List.of(indexKeys), 0, StreamId.SLICES - 1, true);
+    return new ScanFilter(List.of(indexKeys), 0, StreamId.SLICES - 1, true, /* reader= */ null);
   }
 
   public ScanFilter inSlices(int min, int max) {
-    return new ScanFilter(terms, min, max, needsValues);
+    return new ScanFilter(terms, min, max, needsValues, reader);
+  }
+
+  public ScanFilter forReader(@Nullable ReaderId newReader) {
+    return new ScanFilter(terms, minSlice, maxSlice, needsValues, newReader);
   }
 
   /** Returns a copy of this filter that lets the replica omit the records' payloads. */
   public ScanFilter withoutValues() {
-    return new ScanFilter(terms, minSlice, maxSlice, false);
+    return new ScanFilter(terms, minSlice, maxSlice, false, reader);
   }
 
   /** Returns whether the entity's slice is within this filter's range of slices. */

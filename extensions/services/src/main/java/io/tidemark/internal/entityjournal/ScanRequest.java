@@ -2,7 +2,10 @@ package io.tidemark.internal.entityjournal;
 
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.readers.ReaderId;
 import java.nio.ByteBuffer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Asks a replica of the replicated journal for the next records of its partition that match a
@@ -33,8 +36,13 @@ public record ScanRequest(
    * no entry if the replica knows of no purge.
    */
   public static ScanRequest lastPurgeOf(StreamId id) {
+    return lastPurgeOf(id, /* reader= */ null);
+  }
+
+  /** Like {@link #lastPurgeOf(StreamId)}, but ignores purges that leave a reader their events. */
+  public static ScanRequest lastPurgeOf(StreamId id, @Nullable ReaderId reader) {
     return new ScanRequest(
-        ScanFilter.of(IndexKey.entity(id)),
+        ScanFilter.of(IndexKey.entity(id)).forReader(reader),
         LogPosition.START,
         /* until= */ 0,
         /* maxBytes= */ 0,
@@ -53,7 +61,8 @@ public record ScanRequest(
     FieldWriter out = new FieldWriter().writeVarlong(0).writeList(filter.terms(), IndexKey::write);
     out.writeVarlong(filter.minSlice())
         .writeVarlong(filter.maxSlice())
-        .writeVarlong(filter.needsValues() ? 1 : 0);
+        .writeVarlong(filter.needsValues() ? 1 : 0)
+        .writeList(Stream.ofNullable(filter.reader()).toList(), ReaderId::write);
     return from.write(out)
         .writeVarlong(until)
         .writeVarlong(maxBytes)
@@ -75,7 +84,8 @@ public record ScanRequest(
             in.readList(IndexKey::read),
             (int) in.readVarlong(),
             (int) in.readVarlong(),
-            in.readVarlong() == 1);
+            in.readVarlong() == 1,
+            in.readList(ReaderId::read).stream().findAny().orElse(null));
     return new ScanRequest(
         filter,
         LogPosition.read(in),

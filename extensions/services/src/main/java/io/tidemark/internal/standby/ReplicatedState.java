@@ -6,6 +6,7 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
 import java.nio.ByteBuffer;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -166,6 +167,14 @@ public interface ReplicatedState {
    */
   default long compactionLimit(long appliedOffset) {
     return appliedOffset;
+  }
+
+  /**
+   * Returns the outboxes and projections for which compaction waits, each with the share of the
+   * maximum wait that it has used up. Only the leader reports them.
+   */
+  default Map<String, Double> readerWaitRatios() {
+    return Map.of();
   }
 
   /**

@@ -522,6 +522,7 @@ public final class Standby implements CoordinatorCore {
             applier.appliedOffset(),
             applier.runtimeRecords.sessions.size(),
             sender.agreedTime().earliestMs(),
+            applier.state.readerWaitRatios(),
             applier.state.status());
     setup.statusListener().accept(snapshot);
   }

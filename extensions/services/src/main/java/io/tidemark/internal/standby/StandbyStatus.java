@@ -1,6 +1,7 @@
 package io.tidemark.internal.standby;
 
 import io.tidemark.internal.protocol.PartitionId;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param appliedOffset all records below this offset are applied
  * @param timestampMs when this snapshot was taken, in ms since the epoch. No new snapshot is taken
  *     while one of the application's handlers blocks
+ * @param readerWaitRatios see {@code ReplicatedState.readerWaitRatios}
  * @param state further monitoring data that is specific to state machines or to the journal, from
  *     {@code ReplicatedState.status}, or null if there is none
  */
@@ -27,4 +29,5 @@ public record StandbyStatus(
     long appliedOffset,
     int sessions,
     long timestampMs,
+    Map<String, Double> readerWaitRatios,
     @Nullable Object state) {}

@@ -13,6 +13,9 @@ import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.ReaderRegistry;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -34,7 +37,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class JournalLimitsTest {
   private final MemoryBudget memory = new MemoryBudget(16 << 20);
   private final JournalState state =
-      new JournalState(runtime(ReplicatedStateContext.class), new UUID(1, 1));
+      new JournalState(
+          runtime(ReplicatedStateContext.class), new UUID(1, 1), ReaderRegistry.DEFAULT_MAX_WAIT);
   private long end;
 
   JournalLimitsTest() {
@@ -50,7 +54,7 @@ class JournalLimitsTest {
                 switch (method.getName()) {
                   case "openMemoryAccount" -> memory.open((MemoryCategory) args[0], "journal");
                   case "maxBytes" -> 1 << 20;
-                  case "isRebuild" -> false;
+                  case "isRebuild", "pausesSideEffects" -> false;
                   case "diskFullReason" -> null;
                   case "nextOffset", "appliedOffset", "nowNanos", "timestamp" -> end;
                   case "append" -> commit(args);
@@ -87,7 +91,7 @@ class JournalLimitsTest {
     assertEquals(ErrorCode.MEMORY_FULL, write("new"));
     assertEquals(1, end);
     assertEquals(ErrorCode.NONE, write("old"));
-    assertEquals(ErrorCode.NONE, run(new JournalCommand.Purge("old", "")));
+    assertEquals(ErrorCode.NONE, run(new JournalCommand.Purge("old", "", false)));
     assertEquals(3, end);
     others.close();
     assertEquals(ErrorCode.NONE, write("new"));
@@ -96,7 +100,8 @@ class JournalLimitsTest {
   @Test
   void the_number_of_outboxes_is_reported_as_a_ratio_of_the_limit() {
     for (int i = 0; i < 750; i++) {
-      run(new JournalCommand.SetCompactionLimit("outbox" + i, 0));
+      ReaderId reader = IndexKey.all(StreamId.Kind.EVENTS).readerId("outbox/" + i);
+      run(new JournalCommand.RegisterReader(reader, Registration.Instance.NONE, 0));
     }
     state.handleTimePassed();
 
@@ -108,6 +113,14 @@ class JournalLimitsTest {
     private static final long TAG_HASH = 7;
 
     private final List<Long> numbers = new ArrayList<>();
+
+    CheckpointFields isClosed(boolean isClosed) {
+      return add(isClosed ? 1 : 0);
+    }
+
+    CheckpointFields deletionCount(long count) {
+      return add(count);
+    }
 
     CheckpointFields purgeCount(long count) {
       return add(count);
@@ -151,20 +164,21 @@ class JournalLimitsTest {
     }
   }
 
-  private static CheckpointFields compactionLimitCount(long count) {
-    return new CheckpointFields().add(count);
+  private static CheckpointFields readerCount(long count) {
+    return new CheckpointFields().isClosed(false).add(count);
   }
 
   private static CheckpointFields emptyUpToTags() {
-    return compactionLimitCount(0).purgeCount(0).epochCount(0);
+    return readerCount(0).deletionCount(0).purgeCount(0).epochCount(0);
   }
 
   static Stream<Arguments> malformedCheckpoints() {
     return Stream.of(
-        compactionLimitCount(-1).failsWith("length -1"),
-        compactionLimitCount(2_000_000_000).failsWith("length 2000000000"),
-        compactionLimitCount(0).purgeCount(2_000_000_000).failsWith("length 2000000000"),
-        compactionLimitCount(0)
+        readerCount(-1).failsWith("length -1"),
+        readerCount(2_000_000_000).failsWith("length 2000000000"),
+        readerCount(0).deletionCount(0).purgeCount(2_000_000_000).failsWith("length 2000000000"),
+        readerCount(0)
+            .deletionCount(0)
             .purgeCount(0)
             .epochCount(2)
             .epoch(5, /* startOffset= */ 5)

@@ -96,6 +96,7 @@ class StandbySetTest {
         /* appliedOffset= */ 0,
         /* sessions= */ 0,
         /* timestampMs= */ 0,
+        Map.of(),
         /* state= */ null);
   }
 }

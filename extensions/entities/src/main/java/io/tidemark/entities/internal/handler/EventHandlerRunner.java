@@ -21,8 +21,8 @@ import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.entityjournal.store.ReaderEntityTypeCheck;
 import io.tidemark.internal.entityjournal.store.SkippedEventStore;
+import io.tidemark.internal.readers.ReaderId;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,8 +38,8 @@ import java.util.function.Function;
  *
  * <p>Each journal partition has its own stream, which emits the handler's results together with the
  * position that the caller can store as its offset. If the handler fails, only that partition
- * waits, until a retry succeeds, an operator skips the event, or the entity is purged (completely
- * erased).
+ * waits, until a retry succeeds, an operator skips the event, or a purge drops the entity's unread
+ * events.
  *
  * @param <R> the handler's result for an event
  */
@@ -56,7 +56,7 @@ public final class EventHandlerRunner<E, R> {
   private final JournalStores stores;
   private final SharedJournalReader reader;
   private final String name;
-  private final String entityType;
+  private final ReaderId readerId;
   private final ScanFilter filter;
   private final boolean skipsMigrated;
   private final Function<EventEnvelope<E>, CompletionStage<R>> handler;
@@ -77,12 +77,17 @@ public final class EventHandlerRunner<E, R> {
     this.stores = stores;
     this.reader = SharedJournalReader.of(stores);
     this.name = name;
-    this.entityType = entityType;
+    IndexKey selection = IndexKey.type(StreamId.Kind.EVENTS, entityType);
+    this.readerId = selection.readerId(name);
     this.skipsMigrated = plugin.skipsMigrated();
-    this.filter = ScanFilter.of(IndexKey.type(StreamId.Kind.EVENTS, entityType));
+    this.filter = ScanFilter.of(selection).forReader(readerId);
     this.handler = handler;
     this.envelopes = new EventEnvelopeFactory(stores.system(), plugin);
     this.invoker = new SerialHandlerInvoker(stores.applicationPool(), HANDLER_TIME_LIMIT);
+  }
+
+  public ReaderId readerId() {
+    return readerId;
   }
 
   public SerialHandlerInvoker invoker() {
@@ -107,22 +112,14 @@ public final class EventHandlerRunner<E, R> {
     EventRetrier retrier =
         new EventRetrier(stores.system(), invoker, name, stores.journal().topic(), partition);
     AtomicReference<LogPosition> position = new AtomicReference<>(startPosition);
-    return ReaderRestarter.<HandledRecord<R>>restartWithBackoff(
+    return ReaderRestarter.<HandledRecord<R>>restartUnlessRefused(
             retrier.name,
             () ->
-                Source.completionStage(
-                        stores.call(
-                            started ->
-                                new ReaderEntityTypeCheck(started.partitions(), name, partition)
-                                    .requireEntityType(entityType)
-                                    .thenApply(done -> position.get())))
-                    .flatMapConcat(
-                        start ->
-                            reader.read(
-                                filter,
-                                Map.of(partition, new QueryStartPosition(start, 0)),
-                                QueryMode.LIVE_WITH_PROGRESS,
-                                () -> scanResult -> handleScanResult(retrier, scanResult))))
+                reader.read(
+                    filter,
+                    Map.of(partition, new QueryStartPosition(position.get(), 0)),
+                    QueryMode.LIVE_WITH_PROGRESS,
+                    () -> scanResult -> handleScanResult(retrier, scanResult)))
         .map(
             handled -> {
               position.set(handled.nextPosition());
@@ -162,7 +159,7 @@ public final class EventHandlerRunner<E, R> {
       EventRetrier retrier, ScanResult scanResult, List<StoredEvent> events) {
     StreamId id = scanResult.requireRecord().id();
     SharedJournalReader.PurgeCheck purgeCheck =
-        reader.newPurgeCheck(id, scanResult.purgeCheckedOffset());
+        reader.newPurgeCheck(id, scanResult.purgeCheckedOffset(), readerId);
     List<R> results = new ArrayList<>();
     CompletionStage<Boolean> purged = CompletableFuture.completedFuture(false);
     for (StoredEvent storedEvent : events) {

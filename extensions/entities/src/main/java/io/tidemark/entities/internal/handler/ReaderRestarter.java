@@ -6,9 +6,9 @@ import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
-import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
@@ -36,11 +36,29 @@ public final class ReaderRestarter {
    */
   public static <T> Source<T, NotUsed> restartWithBackoff(
       String streamName, Supplier<Source<T, ?>> source) {
+    return restartWithBackoff(streamName, BACKOFF, source);
+  }
+
+  /**
+   * Like {@link #restartWithBackoff(String, Supplier)}, but fails if the journal refuses the
+   * outbox, for example because it was retired. The whole outbox then leaves its consumer group.
+   */
+  static <T> Source<T, NotUsed> restartUnlessRefused(
+      String streamName, Supplier<Source<T, ?>> source) {
+    return restartWithBackoff(
+        streamName,
+        BACKOFF.withRestartOn(
+            failure -> !JournalCommand.RegisterReader.isRefusal(FailureCauses.unwrap(failure))),
+        source);
+  }
+
+  private static <T> Source<T, NotUsed> restartWithBackoff(
+      String streamName, RestartSettings settings, Supplier<Source<T, ?>> source) {
     return Source.<T, NotUsed>fromMaterializer(
             (materializer, attributes) -> {
               BackgroundFailures failures = BackgroundFailures.get(materializer.system());
               return RestartSource.withBackoff(
-                      BACKOFF,
+                      settings,
                       () ->
                           withFailureReporting(
                               streamName,
@@ -85,18 +103,6 @@ public final class ReaderRestarter {
   private static boolean isCausedByShutdown(Throwable failure) {
     return failure instanceof akka.stream.AbruptStageTerminationException
         || (failure instanceof TidemarkException it && it.error() == ErrorCode.CLIENT_CLOSED);
-  }
-
-  /**
-   * Validates an outbox's name, and returns it in a form that is unique across journals: {@code
-   * orders} for the default journal, and {@code orders@billing} for the journal {@code billing}.
-   */
-  public static String uniqueName(JournalStores stores, String name) {
-    String topic = stores.journal().topic();
-    if (topic.equals(TopicName.JOURNAL)) {
-      return requireValidName(name);
-    }
-    return requireValidName(name) + "@" + topic.substring(TopicName.JOURNAL.length() + 1);
   }
 
   /** Validates the name of an outbox, which is used in a group ID. */

@@ -10,7 +10,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -34,17 +33,10 @@ public record CompactionLimitUpdater(OutboxLog log) {
    * commands from this node cannot overtake them.
    */
   public CompletionStage<Done> setForAllPartitions(long offset) {
-    return runInAllPartitions(partition -> log.setCompactionLimit(partition, offset));
-  }
 
-  public CompletionStage<Done> removeFromAllPartitions() {
-    return runInAllPartitions(log::removeCompactionLimit);
-  }
-
-  private CompletionStage<Done> runInAllPartitions(IntFunction<CompletionStage<?>> command) {
     return CompletableFuture.allOf(
             IntStream.range(0, log.partitionCount())
-                .mapToObj(it -> command.apply(it).toCompletableFuture())
+                .mapToObj(it -> log.setCompactionLimit(it, offset).toCompletableFuture())
                 .toArray(CompletableFuture<?>[]::new))
         .thenApply(done -> Done.getInstance());
   }

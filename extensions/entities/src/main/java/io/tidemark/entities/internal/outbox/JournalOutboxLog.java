@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.outbox;
 
-import akka.Done;
 import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Source;
@@ -10,12 +9,12 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
-import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
-import io.tidemark.internal.entityjournal.store.ReaderEntityTypeCheck;
+import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.Registration;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -25,8 +24,11 @@ import java.util.concurrent.CompletionStage;
  * Lets a transactional outbox read the events of Akka Persistence entities from the replicated
  * journal, in order to publish them to other topics. It determines where to resume in each
  * partition, and tells the journal which events compaction must keep because they are unpublished.
+ *
+ * @param name the outbox's name in a form that is unique across journals
  */
-public record JournalOutboxLog(JournalStores stores, String name) implements OutboxLog {
+public record JournalOutboxLog(JournalStores stores, String name, ReaderId reader)
+    implements OutboxLog {
   @Override
   public ActorSystem<?> system() {
     return stores.system();
@@ -55,19 +57,10 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
                 started
                     .partitions()
                     .runCommand(
-                        partition, new JournalCommand.SetCompactionLimit(groupId(), offset)))
+                        partition,
+                        new JournalCommand.RegisterReader(
+                            reader, Registration.Instance.NONE, offset)))
         .thenApplyAsync(JournalCommand.Result::compactionLimit, system().executionContext());
-  }
-
-  @Override
-  public CompletionStage<?> removeCompactionLimit(int partition) {
-    return stores
-        .call(
-            started ->
-                started
-                    .partitions()
-                    .runCommand(partition, new JournalCommand.RemoveCompactionLimit(groupId())))
-        .thenApplyAsync(result -> Done.getInstance(), system().executionContext());
   }
 
   @Override
@@ -75,25 +68,6 @@ public record JournalOutboxLog(JournalStores stores, String name) implements Out
     return SharedJournalReader.of(stores)
         .scan(partition, ScanRequest.positionCheck(LogPosition.START))
         .thenApply(ScanPage::lastEntry);
-  }
-
-  /**
-   * Deletes the entity type that each partition has stored for an outbox, so that the outbox's name
-   * can be reused for another type.
-   *
-   * @param outboxName the name that operators see, such as {@code outbox/orders}
-   */
-  public CompletionStage<Done> forgetEntityType(String outboxName) {
-    return ForeignStages.detach(
-        Source.range(0, partitionCount() - 1)
-            .mapAsync(
-                partitionCount(),
-                partition ->
-                    stores.call(
-                        started ->
-                            new ReaderEntityTypeCheck(started.partitions(), outboxName, partition)
-                                .removeEntityType()))
-            .run(system()));
   }
 
   /**

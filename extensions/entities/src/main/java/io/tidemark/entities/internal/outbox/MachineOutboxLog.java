@@ -9,6 +9,7 @@ import io.tidemark.client.OwnedPartition;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.TidemarkClient;
+import io.tidemark.cluster.internal.hosting.Readers;
 import io.tidemark.cluster.internal.hosting.TopicDeclaration;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.internal.handler.EventHandlerRunner;
@@ -21,6 +22,7 @@ import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.machines.internal.OutboxClient;
 import io.tidemark.machines.internal.StartedMachineType;
 import io.tidemark.machines.internal.core.model.MachineRecords;
@@ -96,9 +98,15 @@ public final class MachineOutboxLog implements OutboxLog {
     return outbox.setCompactionLimit(partition, offset);
   }
 
-  @Override
-  public CompletionStage<?> removeCompactionLimit(int partition) {
-    return outbox.removeCompactionLimit(partition);
+  /** Retires the outbox in all partitions, and deletes its offsets. */
+  public CompletionStage<?> retire() {
+    return new Readers(Node.of(system()))
+        .setOutboxStatus(
+            topic(),
+            partitionCount(),
+            outbox.outboxName(),
+            Registration.Status.RETIRED,
+            partition -> outbox.setStatus(partition, Registration.Status.RETIRED));
   }
 
   @Override
@@ -156,6 +164,8 @@ public final class MachineOutboxLog implements OutboxLog {
         Objects.requireNonNull(record.key(), "every record in a state machine topic has a key");
     if (MachineRecords.isMachineKey(key)) {
       lastApplicationOffsets.put(record.partition(), record.offset());
+    } else if (outbox.isRetiredBy(key, record.value())) {
+      throw new IllegalStateException("outbox '%s' was retired".formatted(outbox.outboxName()));
     }
     long nextOffset = record.offset() + 1;
     Payload payload = MachineRecords.eventOf(record.value(), record.headers());

@@ -43,13 +43,10 @@ public interface OutboxLog {
   CompletionStage<TidemarkClient> client();
 
   /**
-   * Sets the offset that compaction must not pass, and returns the resulting limit, which never
-   * decreases.
+   * Registers the outbox, raises the offset from which compaction must keep its events, and returns
+   * the resulting limit. The stage fails if the outbox is retired or has expired.
    */
   CompletionStage<Long> setCompactionLimit(int partition, long offset);
-
-  /** Lets compaction proceed without waiting for this outbox. */
-  CompletionStage<?> removeCompactionLimit(int partition);
 
   /**
    * Returns the offset of the last record of an entity or state machine, ignoring internal records

@@ -5,7 +5,6 @@ import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import akka.actor.typed.ActorSystem;
 import akka.stream.SharedKillSwitch;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -23,9 +22,7 @@ public final class RunningOutboxes implements Extension {
         }
       };
 
-  private record Running(String topic, SharedKillSwitch killSwitch) {}
-
-  private final Map<String, Running> byName = new ConcurrentHashMap<>();
+  private final Map<String, SharedKillSwitch> byName = new ConcurrentHashMap<>();
 
   public static RunningOutboxes get(ActorSystem<?> system) {
     return ID.get(system);
@@ -37,7 +34,7 @@ public final class RunningOutboxes implements Extension {
    * @throws IllegalStateException if an outbox with the same name already runs on this node
    */
   public void register(OutboxLog log, SharedKillSwitch killSwitch) {
-    if (byName.putIfAbsent(log.name(), new Running(log.topic(), killSwitch)) != null) {
+    if (byName.putIfAbsent(log.name(), killSwitch) != null) {
       throw new IllegalStateException(
           "outbox '%s' already runs on this node; stop it first, or choose another name"
               .formatted(log.name()));
@@ -46,14 +43,6 @@ public final class RunningOutboxes implements Extension {
 
   /** Unregisters an outbox, unless a newer one has taken its name in the meantime. */
   public void unregister(OutboxLog log, SharedKillSwitch killSwitch) {
-    byName.remove(log.name(), new Running(log.topic(), killSwitch));
-  }
-
-  /** Returns the names of the outboxes on this node that read from the given topic. */
-  List<String> namesFor(String topic) {
-    return byName.entrySet().stream()
-        .filter(outbox -> outbox.getValue().topic().equals(topic))
-        .map(Map.Entry::getKey)
-        .toList();
+    byName.remove(log.name(), killSwitch);
   }
 }

@@ -22,6 +22,9 @@ public interface QueryObserver extends Attributes.Attribute {
    */
   boolean attach(Query query);
 
+  /** Returns the name of the projection, under which the query reads the journal. */
+  String projectionName();
+
   /**
    * Returns the {@code JournalOffset} at which the query begins.
    *

@@ -80,7 +80,7 @@ public final class JournalSources {
 
   private <T> PurgeFilterStage<T> newPurgeFailureStage(StreamId id, LogPosition logEnd) {
     SharedJournalReader.PurgeCheck check =
-        SharedJournalReader.of(stores).newPurgeCheck(id, logEnd.offset());
+        SharedJournalReader.of(stores).newPurgeCheck(id, logEnd.offset(), /* reader= */ null);
     return new PurgeFilterStage<>(
         element ->
             check

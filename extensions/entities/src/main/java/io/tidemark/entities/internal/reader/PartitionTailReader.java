@@ -145,6 +145,16 @@ final class PartitionTailReader {
 
   /** Passes a page's records to the cursors that they match, and continues reading. */
   private void distributePage(ScanPage page) {
+    if (page.lastPurge() >= runningPosition().offset()) {
+      // The page omits purged events that a registered reader must still receive. Only the
+      // reader's own request returns them, or tells the reader that it was retired.
+      for (QueryCursor cursor : List.copyOf(attached)) {
+        if (cursor.filter.reader() != null) {
+          detach(cursor);
+          cursor.wake.run();
+        }
+      }
+    }
     groupByCursor(page).forEach((cursor, records) -> deliver(cursor, records, page));
     position = page.next();
     buffers.evictToLimit();

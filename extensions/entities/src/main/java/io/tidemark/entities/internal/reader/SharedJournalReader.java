@@ -16,6 +16,7 @@ import io.tidemark.internal.entityjournal.store.LargeValueStore;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.OperationKind;
+import io.tidemark.internal.readers.ReaderId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,6 +27,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point through which all persistence queries, projections and outboxes on a node scan a
@@ -93,7 +95,7 @@ public final class SharedJournalReader {
 
   /**
    * Reads the partitions in parallel, and converts each record into any number of elements. No
-   * element is emitted after its entity has been purged.
+   * element is emitted after a purge has hidden it from the filter's reader.
    */
   public <T> Source<T, NotUsed> readElements(
       ScanFilter filter,
@@ -108,7 +110,10 @@ public final class SharedJournalReader {
               Function<ScanResult, CompletionStage<List<T>>> convert = converterFactory.get();
               return scanResult -> {
                 PurgeCheck check =
-                    newPurgeCheck(scanResult.requireRecord().id(), scanResult.purgeCheckedOffset());
+                    newPurgeCheck(
+                        scanResult.requireRecord().id(),
+                        scanResult.purgeCheckedOffset(),
+                        filter.reader());
                 return convert
                     .apply(scanResult)
                     .thenApply(
@@ -186,9 +191,13 @@ public final class SharedJournalReader {
             Done.getInstance(), PurgeLease.PURGE_WAIT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /** Creates a repeatable check of whether the entity has been purged at or above a log offset. */
-  public PurgeCheck newPurgeCheck(StreamId id, long fromOffset) {
-    return new PurgeCheck(id, fromOffset);
+  /**
+   * Creates a repeatable check of whether the entity has been purged at or above a log offset.
+   *
+   * @param reader the registered reader, for which only a purge that drops its unread events counts
+   */
+  public PurgeCheck newPurgeCheck(StreamId id, long fromOffset, @Nullable ReaderId reader) {
+    return new PurgeCheck(id, fromOffset, reader);
   }
 
   /**
@@ -197,10 +206,12 @@ public final class SharedJournalReader {
    */
   public final class PurgeCheck {
     private final StreamId id;
+    private final @Nullable ReaderId reader;
     private volatile long fromOffset;
     private volatile boolean isPurged;
 
-    private PurgeCheck(StreamId id, long fromOffset) {
+    private PurgeCheck(StreamId id, long fromOffset, @Nullable ReaderId reader) {
+      this.reader = reader;
       this.id = id;
       this.fromOffset = fromOffset;
     }
@@ -217,7 +228,7 @@ public final class SharedJournalReader {
           return CompletableFuture.completedFuture(isPurged);
         }
       }
-      return scan(partition, ScanRequest.lastPurgeOf(id))
+      return scan(partition, ScanRequest.lastPurgeOf(id, reader))
           .thenApply(
               page -> {
                 isPurged = page.entries().stream().anyMatch(it -> it.offset() >= fromOffset);

@@ -4,6 +4,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.standby.ReplicatedState;
@@ -35,6 +36,7 @@ import io.tidemark.machines.internal.core.timers.FormerLeaderAttempts;
 import io.tidemark.machines.internal.core.timers.TimerCrashGuard;
 import io.tidemark.machines.internal.core.timers.TimerIndexEntry;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -78,24 +80,27 @@ public final class MachineHost<S> implements ReplicatedState {
         logic,
         context,
         salt,
-        new ExternalCallAttempts(logic, TimerCrashGuard.NONE, context::nowNanos));
+        new ExternalCallAttempts(logic, TimerCrashGuard.NONE, context::nowNanos),
+        ReaderRegistry.DEFAULT_MAX_WAIT);
   }
 
   public MachineHost(
       MachineLogic<S> logic,
       ReplicatedStateContext context,
       UUID salt,
-      ExternalCallAttempts attempts) {
+      ExternalCallAttempts attempts,
+      Duration maxReaderWait) {
     this.parts = new MachineHostComponents<>(logic, context, salt, attempts);
     this.logic = logic;
     this.context = context;
     this.store = parts.store;
-    this.outboxLimits = new MachineOutboxCompactionLimits(context);
+    this.outboxLimits = new MachineOutboxCompactionLimits(context, maxReaderWait);
   }
 
   @Override
   @SuppressWarnings("unchecked")
   public void apply(Record record, @Nullable Object attachment) {
+    outboxLimits.apply(record);
     if (MachineWriter.SUPERSEDED.equals(attachment)) {
       return;
     }
@@ -123,13 +128,12 @@ public final class MachineHost<S> implements ReplicatedState {
       parts.parkedMessages.apply(record);
     } else if (kind == ListRecord.KIND) {
       parts.lists.apply(record);
-    } else if (kind == MachineOutboxCompactionLimits.KIND) {
-      outboxLimits.apply(record);
+
     } else if (kind == IdempotencyKeyRecord.KIND) {
       parts.keys.apply(record);
     } else if (kind == MonotonicClusterTime.KIND) {
       parts.clusterTime.apply(record);
-    } else {
+    } else if (kind != OutboxRequest.RECORD_KIND) {
       throw NewerFormatException.unknownKind("record of a state machine", kind);
     }
   }
@@ -347,6 +351,7 @@ public final class MachineHost<S> implements ReplicatedState {
     parts.problems.handleTimePassed();
     parts.handoff.handleTimePassed();
     parts.lists.handleTimePassed();
+    outboxLimits.handleTimePassed();
     if (executor != null) {
       executor.handleTimePassed();
     }
@@ -365,7 +370,12 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public long compactionLimit(long appliedOffset) {
-    return outboxLimits.compactionLimit(appliedOffset);
+    return outboxLimits.readers.compactionLimit(appliedOffset);
+  }
+
+  @Override
+  public Map<String, Double> readerWaitRatios() {
+    return outboxLimits.readers.waitRatios();
   }
 
   /**

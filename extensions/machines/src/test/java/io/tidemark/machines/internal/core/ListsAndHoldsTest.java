@@ -10,16 +10,19 @@ import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.readers.Registration;
+import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.internal.core.OutboxRequest.FindResumeOffset;
-import io.tidemark.machines.internal.core.OutboxRequest.RemoveLimit;
 import io.tidemark.machines.internal.core.OutboxRequest.ReportFailure;
 import io.tidemark.machines.internal.core.OutboxRequest.SetLimit;
+import io.tidemark.machines.internal.core.OutboxRequest.SetStatus;
 import io.tidemark.machines.internal.core.OutboxRequest.SkipEvent;
 import io.tidemark.machines.internal.core.lists.ListPage;
 import io.tidemark.machines.internal.core.lists.ListRecord;
+import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.MachineReply;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -248,12 +251,17 @@ class ListsAndHoldsTest {
     startWithMachines(PLAIN);
 
     assertEquals(2, outbox(new SetLimit(0)));
-    assertEquals(2, partition.host.compactionLimit(9));
+    // Nothing has to wait for the outbox until a record supersedes events.
+    assertEquals(9, partition.host.compactionLimit(9));
+    partition.host.apply(new Record(7, 0, MachineRecords.key("gone"), null, List.of()), null);
+    assertEquals(7, partition.host.compactionLimit(9));
     assertEquals(1, outbox(new ReportFailure(2, "e")));
     assertEquals(0, outbox(new ReportFailure(3, "e")));
-    partition.run(new RemoveLimit().toMachineCall("o"));
+    partition.run(new SetStatus(Registration.Status.RETIRED).toMachineCall("o"));
     partition.commit();
     assertEquals(9, partition.host.compactionLimit(9));
+    assertEquals(
+        ErrorCode.INVALID_CONFIG, partition.run(new SetLimit(0).toMachineCall("o")).error());
   }
 
   @Test

@@ -1,13 +1,14 @@
 package io.tidemark.migration.internal.journal;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.GroupDescription;
 import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.state.JournalState;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.Registration;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -27,15 +28,12 @@ import java.util.function.Predicate;
  */
 public final class OutboxOffsets {
   /** Distinguishes the names of outboxes from those of projections. */
-  public static final String NAME_PREFIX = "outbox/";
-
-  private static final String OUTBOX_KEY_PREFIX =
-      JournalState.COMPACTION_LIMIT_PREFIX + GroupRequestRules.OUTBOX_PREFIX;
+  public static final String NAME_PREFIX = ReaderId.OUTBOX_PREFIX;
 
   private record PartitionOffset(int partition, long offset) {}
 
   private final Map<StreamId, PartitionOffset> lastEvents = new HashMap<>();
-  private final Set<String> outboxKeys = new HashSet<>();
+  private final Set<String> outboxes = new HashSet<>();
 
   /**
    * Updates the known outboxes and the entities' last event positions from one record of the
@@ -45,11 +43,11 @@ public final class OutboxOffsets {
     StreamId stream = StreamId.parse(record.key());
     ByteBuffer bytes = record.value();
     if (stream == null) {
-      String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
-      if (bytes == null) {
-        outboxKeys.remove(key);
-      } else if (key.startsWith(OUTBOX_KEY_PREFIX)) {
-        outboxKeys.add(key);
+      Registration reader = JournalState.registrationIn(record.headers());
+      if (reader != null && reader.status() == Registration.Status.RETIRED) {
+        outboxes.remove(reader.id().name());
+      } else if (reader != null && reader.id().name().startsWith(NAME_PREFIX)) {
+        outboxes.add(reader.id().name());
       }
     } else if (bytes == null) {
       lastEvents.remove(stream);
@@ -64,18 +62,21 @@ public final class OutboxOffsets {
 
   /** Returns, by name, whether each outbox has published all its events. */
   Map<String, Boolean> checkCaughtUp(
-      Predicate<String> isCopied, Function<String, GroupDescription> describeGroup) {
+      JournalTopic journal,
+      Predicate<String> isCopied,
+      Function<String, GroupDescription> describeGroup) {
     lastEvents.keySet().removeIf(it -> !isCopied.test(it.persistenceId()));
     Map<String, Boolean> caughtUpByName = new TreeMap<>();
-    for (String key : outboxKeys) {
+    for (String outbox : outboxes) {
+      String name = journal.outboxName(outbox.substring(NAME_PREFIX.length()));
       // An outbox's offset also advances past other entity types, so no filter by type is needed.
       Map<Integer, Long> committedOffsets = new HashMap<>();
       describeGroup
-          .apply(key.substring(JournalState.COMPACTION_LIMIT_PREFIX.length()))
+          .apply(GroupRequestRules.OUTBOX_PREFIX + name)
           .partitions()
           .forEach((partition, it) -> committedOffsets.put(partition.partition(), it.committed()));
       caughtUpByName.put(
-          NAME_PREFIX + key.substring(OUTBOX_KEY_PREFIX.length()),
+          NAME_PREFIX + name,
           lastEvents.values().stream()
               .allMatch(it -> it.offset() < committedOffsets.getOrDefault(it.partition(), 0L)));
     }

@@ -156,6 +156,7 @@ public final class TidemarkJournal implements StoredJournal {
   public Map<String, Boolean> checkProjectionsCaughtUp(Predicate<String> isCopied) {
     Map<String, Boolean> caughtUpByName =
         outboxes.checkCaughtUp(
+            stores.journal(),
             isCopied,
             group -> await(journalStores -> journalStores.client().admin().describeGroup(group)));
     caughtUpByName.putAll(projectionOffsets().checkCaughtUp(isCopied));
@@ -500,7 +501,8 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public void removeEntity(String persistenceId) {
-    await(journalStores -> journalStores.events().purge(persistenceId));
+    await(
+        journalStores -> journalStores.events().purge(persistenceId, "", /* dropsUnread= */ true));
   }
 
   private <T> T await(Function<JournalStores.Started, CompletionStage<T>> operation) {

@@ -10,7 +10,6 @@ import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.broker.access.BrokerApi;
-import io.tidemark.internal.entityjournal.CompactionLimits;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Result;
@@ -65,8 +64,8 @@ public final class NodeJournal implements JournalPartitions {
   private static final int PAGE_RESERVATION_BYTES = 256 << 10;
 
   /**
-   * The default settings of a journal's topic. They give projections a day to read a deleted event,
-   * and make erased data due for compaction after a week.
+   * The default settings of a journal's topic. They give unregistered queries a day to read a
+   * deleted event, and make erased data due for compaction after a week.
    */
   private static final Map<String, String> TOPIC_DEFAULTS =
       Map.of(
@@ -157,6 +156,7 @@ public final class NodeJournal implements JournalPartitions {
    * does not exist.
    */
   void startHosting() {
+    Duration maxReaderWait = Readers.maxWait(system);
     standbys.host(
         new TopicDeclaration(
             journal.topic(),
@@ -164,7 +164,7 @@ public final class NodeJournal implements JournalPartitions {
             TOPIC_DEFAULTS,
             DeclaredRetention.NONE),
         "tidemark.dispatcher",
-        host -> new JournalState(host, UUID.randomUUID()));
+        host -> new JournalState(host, UUID.randomUUID(), maxReaderWait));
   }
 
   /** Returns the journal's partitions, or an empty list while its topic does not exist. */
@@ -236,15 +236,6 @@ public final class NodeJournal implements JournalPartitions {
             partition,
             sendRequest(OperationKind.READ, partition, ByteBuffer.wrap(key.getBytes(UTF_8))))
         .thenApplyAsync(reply -> Result.decode(reply).head(), system.executionContext());
-  }
-
-  /** Reads the compaction limits of a partition, including all that were set before this call. */
-  public CompletionStage<CompactionLimits> compactionLimits(int partition) {
-    return sendRequest(
-            OperationKind.READ,
-            partition,
-            ByteBuffer.wrap(JournalState.COMPACTION_LIMIT_PREFIX.getBytes(UTF_8)))
-        .thenApplyAsync(CompactionLimits::decode, system.executionContext());
   }
 
   @Override

@@ -65,6 +65,13 @@ public final class NodeJournalRegistry implements NodeObserver {
         .map(it -> of(new JournalTopic(topic, it.partitions())));
   }
 
+  /** Returns all journals that this node's metadata lists, whether or not it has used them. */
+  public List<NodeJournal> all() {
+    return broker.image().topicsByName().keySet().stream()
+        .flatMap(topic -> find(topic).stream())
+        .toList();
+  }
+
   /** Returns the partitions of all journals. */
   public List<PartitionId> partitions() {
     return journals.values().stream().flatMap(it -> it.partitions().stream()).distinct().toList();

@@ -29,6 +29,7 @@ record ServicesSettings(GroupSettings groups, Set<String> retiredMachineTypes) {
    */
   static ServicesSettings from(Config config) {
     SettingsReader reader = new SettingsReader(config);
+    reader.getMillis(Readers.MAX_WAIT_SETTING, Duration.ofSeconds(1), Duration.ofDays(36_500));
     long offsetsRetentionMs =
         reader.getMillis(
             "tidemark.groups.offsets-retention", Duration.ofMinutes(1), Duration.ofDays(36_500));

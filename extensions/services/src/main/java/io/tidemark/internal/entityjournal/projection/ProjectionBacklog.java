@@ -1,5 +1,7 @@
 package io.tidemark.internal.entityjournal.projection;
 
+import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.LogPosition;
@@ -7,10 +9,11 @@ import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
-import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.protocol.OperationKind;
+import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.Registration.Instance;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -44,47 +47,6 @@ public record ProjectionBacklog(JournalPartitions journal) {
     }
   }
 
-  /**
-   * Returns the sorted names of the projections that have yet to process an event or the durable
-   * state of an entity. The result covers all writes that were acknowledged before the call.
-   *
-   * @param projections the result of {@link ProjectionStore#list}
-   */
-  public CompletionStage<List<String>> projectionsBehind(
-      String persistenceId, List<StoredProjection> projections) {
-    List<StoredProjection> readers =
-        projections.stream().filter(it -> mayRead(it, persistenceId)).toList();
-    return Stages.traverse(
-            readers,
-            reader ->
-                isBehindOnEntity(reader, persistenceId)
-                    .thenApply(isBehind -> Optional.of(reader.id().name()).filter(it -> isBehind)))
-        .thenApply(names -> names.stream().flatMap(Optional::stream).distinct().sorted().toList());
-  }
-
-  /**
-   * Returns whether the projection's query could select the entity, judging by the entity's slice
-   * and type.
-   */
-  private boolean mayRead(StoredProjection projection, String persistenceId) {
-    StreamId entity = StreamId.Kind.EVENTS.of(persistenceId);
-    return queryOf(projection)
-        .filter(query -> query.filter().includesSliceOf(entity))
-        .filter(
-            query -> !query.isBySlices() || query.selection().name().equals(entity.entityType()))
-        .isPresent();
-  }
-
-  /**
-   * Returns whether the projection has yet to process an event or the durable state of this entity.
-   */
-  private CompletionStage<Boolean> isBehindOnEntity(
-      StoredProjection projection, String persistenceId) {
-    int slice = StreamId.Kind.EVENTS.of(persistenceId).slice();
-    Query query = queryOf(projection).orElseThrow().inSlices(slice, slice);
-    return isBehind(projection, query, persistenceId::equals);
-  }
-
   /** Returns whether the stored progress of a projection refers to a query of this journal. */
   public boolean isSourceOf(StoredProjection projection) {
     return queryOf(projection).isPresent();
@@ -98,22 +60,14 @@ public record ProjectionBacklog(JournalPartitions journal) {
    */
   public CompletionStage<Boolean> isBehind(
       StoredProjection projection, Predicate<String> persistenceIds) {
-    return isBehind(projection, queryOf(projection).orElseThrow(), persistenceIds);
-  }
 
-  private CompletionStage<Boolean> isBehind(
-      StoredProjection projection, Query query, Predicate<String> persistenceIds) {
     Predicate<ScannedRecord> isWanted =
         entry -> persistenceIds.test(entry.id().persistenceId()) && !entry.isPurge();
     // A projection whose offset is not in the log's history cannot have processed anything new.
     return Stages.traverse(
-            query.partitions(),
+            queryOf(projection).orElseThrow().partitions(),
             partition ->
-                scanToFirstEvent(
-                        partition,
-                        query.filter(),
-                        firstUnprocessedPosition(projection, partition),
-                        isWanted)
+                scanToFirstEvent(projection, partition, isWanted)
                     .thenApply(page -> page.diverges() || hasEvent(page, isWanted)))
         .thenApply(partitions -> partitions.contains(true));
   }
@@ -129,10 +83,9 @@ public record ProjectionBacklog(JournalPartitions journal) {
   }
 
   private CompletionStage<Lag> lagInPartition(StoredProjection projection, int partition) {
-    ScanFilter filter = queryOf(projection).orElseThrow().filter();
+
     Optional<Position> position = projection.record().positionIn(partition);
-    return scanToFirstEvent(
-            partition, filter, firstUnprocessedPosition(projection, partition), entry -> true)
+    return scanToFirstEvent(projection, partition, entry -> true)
         .thenApply(page -> estimateLag(page, position));
   }
 
@@ -162,6 +115,41 @@ public record ProjectionBacklog(JournalPartitions journal) {
       events = Math.round(events / scannedFraction);
     }
     return new Lag(events, oldestTimestamp);
+  }
+
+  /**
+   * Raises a projection's compaction limit in one partition to its first unprocessed event, or to
+   * the end of the log. Returns the limit that the next call should pass.
+   *
+   * @param knownLimit a lower bound of the present limit
+   */
+  public CompletionStage<Long> advanceLimit(
+      StoredProjection projection, int partition, long knownLimit) {
+    ReaderId reader = queryOf(projection).orElseThrow().readerId(projection.id().name());
+    return scanToFirstEvent(projection, partition, entry -> true)
+        .thenCompose(
+            page -> {
+              long limit =
+                  page.entries().stream()
+                      .filter(entry -> countEvents(entry) > 0)
+                      .mapToLong(ScannedRecord::offset)
+                      .findFirst()
+                      .orElse(page.next().offset());
+              // The command appends records itself, so it must not be sent to an idle partition.
+              if (page.diverges() || limit <= knownLimit || page.lastEntry() < knownLimit) {
+                return CompletableFuture.completedFuture(knownLimit);
+              }
+              return journal
+                  .runCommand(partition, new RegisterReader(reader, Instance.NONE, limit))
+                  .thenApply(JournalCommand.Result::compactionLimit);
+            });
+  }
+
+  private CompletionStage<ScanPage> scanToFirstEvent(
+      StoredProjection projection, int partition, Predicate<ScannedRecord> isWanted) {
+    ScanFilter filter = queryOf(projection).orElseThrow().filter(projection.id().name());
+    return scanToFirstEvent(
+        partition, filter, firstUnprocessedPosition(projection, partition), isWanted);
   }
 
   /**

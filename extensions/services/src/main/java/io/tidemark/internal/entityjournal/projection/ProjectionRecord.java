@@ -44,7 +44,9 @@ public record ProjectionRecord(
     STARTED,
 
     /** A projection has saved the offset, or an operator has set an offset of the same kind. */
-    SAVED
+    SAVED,
+    /** The projection was retired, so none of its instances may start. */
+    RETIRED
   }
 
   /**

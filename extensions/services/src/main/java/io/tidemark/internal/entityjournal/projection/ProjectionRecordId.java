@@ -36,7 +36,10 @@ public sealed interface ProjectionRecordId {
    */
   record Slices(String name, ProjectionSource.Query query) implements ProjectionRecordId {}
 
-  /** Where the instances of a projection begin after a journal migration. */
+  /**
+   * Where the instances of a projection begin after a journal migration. Every instance reads this
+   * record when it starts, so it also marks a retired name.
+   */
   record Migrated(String name) implements ProjectionRecordId {}
 
   /**

@@ -6,6 +6,7 @@ import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.util.List;
 import java.util.Locale;
@@ -79,8 +80,15 @@ public sealed interface ProjectionSource {
               journal.topic());
     }
 
-    ScanFilter filter() {
-      return ScanFilter.of(selection).inSlices(minSlice, maxSlice);
+    /** Returns the ID under which a projection with this query registers in the journal. */
+    public ReaderId readerId(String projectionName) {
+      return selection.readerId(ReaderId.PROJECTION_PREFIX + projectionName);
+    }
+
+    ScanFilter filter(String projectionName) {
+      return ScanFilter.of(selection)
+          .inSlices(minSlice, maxSlice)
+          .forReader(readerId(projectionName));
     }
 
     private int slicesPerPartition() {

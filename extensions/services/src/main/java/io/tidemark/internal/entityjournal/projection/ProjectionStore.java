@@ -54,6 +54,9 @@ public final class ProjectionStore {
   /** The ID of Akka's serializer for byte arrays. */
   private static final int BYTES_SERIALIZER_ID = 4;
 
+  private static final ProjectionRecord RETIRED =
+      ProjectionRecord.NEW.withProgress(ProjectionRecord.Phase.RETIRED, List.of(), List.of());
+
   private final StateStore states;
 
   /** Keeps the instances that start together on this node from competing for the directory. */
@@ -121,22 +124,36 @@ public final class ProjectionStore {
     return updateDirectory(directory -> directory.addAll(ids));
   }
 
-  /** Deletes all records of a projection. */
-  public CompletionStage<Void> remove(String name) {
-    // The directory changes last, so that a repeated call still finds the remaining records.
+  /**
+   * Adds a starting instance to the end of the directory. The order tells the current instances
+   * from those of an earlier release, which divided the slices differently.
+   */
+  public CompletionStage<Void> registerStart(ProjectionRecordId.Instance id) {
+    return updateDirectory(
+        directory -> {
+          directory.remove(id);
+          directory.add(id);
+        });
+  }
+
+  /**
+   * Marks a projection's name and all its records as retired, which also deposes its running
+   * instances. Returns whether the directory has listed the projection.
+   */
+  public CompletionStage<Boolean> retire(String name) {
     return readDirectory()
         .thenApply(ids -> ids.stream().filter(id -> id.name().equals(name)).toList())
         .thenCompose(
-            ids ->
-                Stages.traverse(ids, this::delete)
-                    .thenCompose(
-                        done -> updateDirectory(directory -> ids.forEach(directory::remove))));
-  }
-
-  private CompletionStage<Void> delete(ProjectionRecordId id) {
-    return retryOnConflict(
-        MAX_ATTEMPTS,
-        () -> states.delete(persistenceIdOf(id), /* revision= */ 0, /* timestamp= */ 0));
+            ids -> {
+              if (ids.isEmpty()) {
+                return CompletableFuture.completedFuture(false);
+              }
+              // The directory changes last, so that a repeated call still finds the records.
+              return takeOver(new ProjectionRecordId.Migrated(name), old -> RETIRED)
+                  .thenCompose(marked -> Stages.traverse(ids, id -> takeOver(id, old -> RETIRED)))
+                  .thenCompose(done -> updateDirectory(directory -> ids.forEach(directory::remove)))
+                  .thenApply(done -> true);
+            });
   }
 
   /** Returns whether a write has failed because another writer has replaced the revision. */
@@ -170,10 +187,10 @@ public final class ProjectionStore {
    */
   private CompletionStage<Void> writeDirectory(
       Optional<State> current, Consumer<Set<ProjectionRecordId>> change) {
-    Set<ProjectionRecordId> oldIds = new LinkedHashSet<>(decodeDirectory(current));
+    List<ProjectionRecordId> oldIds = decodeDirectory(current);
     Set<ProjectionRecordId> newIds = new LinkedHashSet<>(oldIds);
     change.accept(newIds);
-    if (newIds.equals(oldIds)) {
+    if (List.copyOf(newIds).equals(oldIds)) {
       return CompletableFuture.completedFuture(null);
     }
     if (newIds.size() > MAX_RECORDS) {

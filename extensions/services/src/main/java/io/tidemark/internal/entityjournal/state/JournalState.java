@@ -7,14 +7,12 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
-import io.tidemark.internal.entityjournal.CompactionLimits;
 import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Append;
 import io.tidemark.internal.entityjournal.JournalCommand.Entry;
 import io.tidemark.internal.entityjournal.JournalCommand.Purge;
 import io.tidemark.internal.entityjournal.JournalCommand.Result;
-import io.tidemark.internal.entityjournal.JournalCommand.SetCompactionLimit;
 import io.tidemark.internal.entityjournal.JournalReplicaStatus;
 import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
 import io.tidemark.internal.entityjournal.ScanRequest;
@@ -23,9 +21,11 @@ import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.EntityStream;
 import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.format.StreamLinkHeader;
-import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.ReaderRegistry;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -35,10 +35,10 @@ import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -56,10 +56,17 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JournalState implements ReplicatedState {
   /**
-   * The key prefix of compaction limits. The limit is stored as the number in the record's link
-   * header. As a query, the prefix alone asks for the {@link CompactionLimits}.
+   * The key prefix of the registrations of outboxes and projections, and of the marker of a journal
+   * migration. A registration is stored in a header of a record with an empty value.
    */
   public static final String COMPACTION_LIMIT_PREFIX = "holds/";
+
+  private static final String REGISTRATION_HEADER = "tidemark.reader";
+  private static final String CLOSED_KEY =
+      COMPACTION_LIMIT_PREFIX + MigrationJournalPartitions.CLOSED_LIMIT_NAME;
+
+  /** Marks the tombstone of a purge that still passes the events on to earlier readers. */
+  private static final Header KEEPS_UNREAD = new Header("tidemark.keeps-unread", null);
 
   /**
    * The key prefix of durable states. No reader needs an old revision, so compaction may remove it
@@ -67,8 +74,7 @@ public final class JournalState implements ReplicatedState {
    */
   private static final String STATE_PREFIX = StreamId.Kind.STATE.prefix();
 
-  private static final int MAX_COMPACTION_LIMITS = 1_000;
-  private static final long NO_LIMIT = -1;
+  private static final String EVENTS_PREFIX = StreamId.Kind.EVENTS.prefix();
   private static final int REPLY_BYTES = 32;
 
   /**
@@ -82,11 +88,7 @@ public final class JournalState implements ReplicatedState {
   /** The leader's newest uncommitted record for each key. */
   private final Map<String, UncommittedWrite> uncommittedWrites = new HashMap<>();
 
-  /**
-   * The committed offsets at which readers such as outboxes stop compaction, by the key of their
-   * record.
-   */
-  private final Map<String, Long> compactionLimits = new TreeMap<>();
+  private final ReaderRegistry readers;
 
   private final RecentPurges purges = new RecentPurges();
   private final ObsoleteRevisionEstimator obsoleteRevisions = new ObsoleteRevisionEstimator();
@@ -99,18 +101,23 @@ public final class JournalState implements ReplicatedState {
 
   private long rejectedWrites;
 
+  /** Whether a committed marker of a journal migration closes this partition. */
+  private boolean isClosed;
+
   /**
    * Creates an empty state.
    *
    * @param salt a secret for hashing keys, so that nobody can choose persistence IDs that collide
    *     in the index
+   * @param maxReaderWait how long compaction waits for an outbox or a projection
    */
-  public JournalState(ReplicatedStateContext context, UUID salt) {
+  public JournalState(ReplicatedStateContext context, UUID salt, Duration maxReaderWait) {
+    this.readers = new ReaderRegistry(context, maxReaderWait, this::appendRegistration);
     this.context = context;
     this.index = new StreamIndex(salt);
     this.indexMemory = context.openMemoryAccount(MemoryCategory.INDEXES);
     indexMemory.set(index.bytes());
-    this.scans = new ScanExecutor(context, index, purges);
+    this.scans = new ScanExecutor(context, index, purges, readers);
   }
 
   @Override
@@ -121,9 +128,8 @@ public final class JournalState implements ReplicatedState {
   @Override
   public void writeCheckpoint(CheckpointWriter out) {
     out.addIndex(index);
-    out.fields.writeList(
-        compactionLimits.entrySet(),
-        (fields, it) -> fields.writeString(it.getKey()).writeVarlong(it.getValue()));
+    out.fields.writeVarlong(isClosed ? 1 : 0);
+    readers.writeCheckpoint(out.fields);
     purges.writeCheckpoint(out.fields);
     scans.writeCheckpoint(out);
   }
@@ -132,7 +138,8 @@ public final class JournalState implements ReplicatedState {
   public void readCheckpoint(CheckpointReader in) {
     in.readIndex(index);
     indexMemory.set(index.bytes());
-    in.fields.readList(it -> compactionLimits.put(it.readString(), it.readVarlong()));
+    isClosed = in.fields.readVarlong() != 0;
+    readers.readCheckpoint(in.fields);
     purges.readCheckpoint(in.fields);
     scans.readCheckpoint(in);
   }
@@ -143,13 +150,13 @@ public final class JournalState implements ReplicatedState {
     StreamLinkHeader link =
         record.value() == null ? null : StreamLinkHeader.findIn(record.headers());
     if (startsWith(key, COMPACTION_LIMIT_PREFIX)) {
-      compactionLimits.compute(
-          UTF_8.decode(key.duplicate()).toString(),
-          (limitKey, oldLimit) -> link == null ? null : link.sequenceNr());
+      applyRegistrationOrMarker(record);
     } else if (link == null) {
       // A tombstone means that the entity was purged.
       index.remove(key);
-      purges.addCommitted(UTF_8.decode(key.duplicate()).toString(), record.offset());
+      boolean dropsUnread = !record.headers().contains(KEEPS_UNREAD);
+      purges.addCommitted(UTF_8.decode(key.duplicate()).toString(), record.offset(), dropsUnread);
+      readers.applyDeletion(record.offset(), record.timestamp());
     } else {
       long previousSequenceNr = index.put(key, new StreamHead(link.sequenceNr(), record.offset()));
       // Only the leader sees every purge. On a follower, compaction may have removed the tombstone.
@@ -159,7 +166,9 @@ public final class JournalState implements ReplicatedState {
           previousSequenceNr,
           link.sequenceNr(),
           record.offset());
-      if (link.previousOffset() >= 0 && startsWith(key, STATE_PREFIX)) {
+      if (startsWith(key, EVENTS_PREFIX) && KeepFromHeader.keepFromOffset(record) > 0) {
+        readers.applyDeletion(record.offset(), record.timestamp());
+      } else if (link.previousOffset() >= 0 && startsWith(key, STATE_PREFIX)) {
         obsoleteRevisions.add(
             record.offset(),
             record.requireValue().remaining() + JournalCommand.RECORD_OVERHEAD_BYTES);
@@ -169,6 +178,43 @@ public final class JournalState implements ReplicatedState {
     if (attachment instanceof UncommittedWrite pending) {
       uncommittedWrites.remove(pending.key(), pending);
     }
+  }
+
+  private void applyRegistrationOrMarker(Record record) {
+    String key = UTF_8.decode(record.requireKey().duplicate()).toString();
+    Registration registration = registrationIn(record.headers());
+    if (registration != null) {
+      readers.apply(registration);
+      if (registration.refusal() != null) {
+        // After a purge, running queries ask the partition before they emit anything more. That
+        // is how a running reader learns that it was retired or has expired.
+        purges.addCommitted(key, record.offset(), /* dropsUnread= */ true);
+      }
+    } else if (key.equals(CLOSED_KEY)) {
+      isClosed = record.value() != null;
+    }
+  }
+
+  /** Returns the reader's registration in a record's headers, or null if they contain none. */
+  public static @Nullable Registration registrationIn(List<Header> headers) {
+    for (Header header : headers) {
+      if (header.key().equals(REGISTRATION_HEADER) && header.value() != null) {
+        return Registration.decode(header.value().duplicate());
+      }
+    }
+    return null;
+  }
+
+  private void appendRegistration(Registration registration) {
+    // The hash keeps the keys of different names and selections apart, whatever they contain.
+    ReaderId id = registration.id();
+    UUID selection = UUID.nameUUIDFromBytes(id.selection().getBytes(UTF_8));
+    requireLog()
+        .append(
+            encodeKey(COMPACTION_LIMIT_PREFIX + id.name() + "/" + selection),
+            ByteBuffer.allocate(0),
+            List.of(new Header(REGISTRATION_HEADER, registration.encode())),
+            /* attachment= */ null);
   }
 
   @Override
@@ -199,6 +245,7 @@ public final class JournalState implements ReplicatedState {
         uncommittedWrites.size(),
         context.appliedOffset());
     log = leaderLog;
+    readers.becomeLeader(leaderLog);
   }
 
   @Override
@@ -206,6 +253,7 @@ public final class JournalState implements ReplicatedState {
     log = null;
     uncommittedWrites.clear();
     purges.discardUncommitted();
+    readers.stepDown();
   }
 
   @Override
@@ -243,15 +291,18 @@ public final class JournalState implements ReplicatedState {
         return encodeReplyWithPosition(/* accepted= */ false, StreamHead.NONE);
       }
       return dispatchCommand(withDeadline.command());
-    } else if (command instanceof SetCompactionLimit limitCommand) {
-      return setCompactionLimit(limitCommand.reader(), limitCommand.offset());
-    } else if (command instanceof JournalCommand.RemoveCompactionLimit removal) {
-      return removeCompactionLimit(removal.reader());
-    } else if (command instanceof JournalCommand.SetClosed change) {
-      if (change.closed()) {
-        return setCompactionLimit(MigrationJournalPartitions.CLOSED_LIMIT_NAME, Long.MAX_VALUE);
+    } else if (command instanceof JournalCommand.RegisterReader request) {
+      String refusal = readers.refusalOf(request.reader(), request.instance());
+      if (refusal != null) {
+        return Result.encodeFailure(ErrorCode.INVALID_CONFIG, refusal);
       }
-      return removeCompactionLimit(MigrationJournalPartitions.CLOSED_LIMIT_NAME);
+      long limit = readers.register(request.reader(), request.instance(), request.limit());
+      return Result.ofCompactionLimit(limit).encode();
+    } else if (command instanceof JournalCommand.SetReaderStatus change) {
+      return new Result(readers.setStatus(change.name(), change.status()), StreamHead.NONE)
+          .encode();
+    } else if (command instanceof JournalCommand.SetClosed change) {
+      return setClosed(change.closed());
     }
     throw new IllegalArgumentException("unknown command " + command);
   }
@@ -277,10 +328,7 @@ public final class JournalState implements ReplicatedState {
    * at once, and reopening only when it is committed.
    */
   private boolean isClosedForMigration() {
-    return compactionLimits.containsKey(
-            COMPACTION_LIMIT_PREFIX + MigrationJournalPartitions.CLOSED_LIMIT_NAME)
-        || uncommittedWrites.containsKey(
-            COMPACTION_LIMIT_PREFIX + MigrationJournalPartitions.CLOSED_LIMIT_NAME);
+    return isClosed || uncommittedWrites.containsKey(CLOSED_KEY);
   }
 
   /** Encodes the error that entities get while a journal migration has closed this partition. */
@@ -397,24 +445,23 @@ public final class JournalState implements ReplicatedState {
 
   /**
    * Erases an entity by appending tombstones for its events, snapshots and durable state, and
-   * returns the encoded reply. It erases nothing if the entity's last offsets are not the expected
-   * ones.
+   * returns the encoded reply.
    */
   private ByteBuffer handlePurge(Purge purge) {
     String persistenceId = purge.persistenceId();
     if (persistenceId.length() > EntityStream.MAX_ID_CHARS) {
       return Result.encodeFailure(ErrorCode.INVALID_REQUEST, "this ID is too long");
     }
-    String eventsKey = StreamId.Kind.EVENTS.of(persistenceId).key();
-    String stateKey = StreamId.Kind.STATE.of(persistenceId).key();
-    if (!matches(purge.eventsOffset(), latestHead(eventsKey, encodeKey(eventsKey)).offset())
-        || !matches(purge.stateOffset(), latestHead(stateKey, encodeKey(stateKey)).offset())) {
-      return new Result(/* accepted= */ false, StreamHead.NONE).encode();
-    }
+
     for (StreamId.Kind kind : StreamId.Kind.values()) {
       String keyText = kind.of(persistenceId).key();
       StreamHead head = latestHead(keyText, encodeKey(keyText));
-      if (head.offset() >= 0) {
+      // Readers may still be receiving the events of an earlier purge.
+      boolean dropsPurgedEvents =
+          kind == StreamId.Kind.EVENTS
+              && purge.dropsUnread()
+              && purges.latestOffsetOf(kind.of(persistenceId)) >= 0;
+      if (head.offset() >= 0 || dropsPurgedEvents) {
         purges.addUncommitted(keyText, requireLog().nextOffset());
         List<Header> headers = List.of();
         if (kind == StreamId.Kind.STATE) {
@@ -422,6 +469,8 @@ public final class JournalState implements ReplicatedState {
               List.of(
                   ScannedRecord.purgeHeader(
                       head.sequenceNr() + 1, requireLog().timestamp(), purge.stateTag()));
+        } else if (kind == StreamId.Kind.EVENTS && !purge.dropsUnread()) {
+          headers = List.of(KEEPS_UNREAD);
         }
         appendRecord(keyText, encodeKey(keyText), /* value= */ null, headers, StreamHead.NONE);
       }
@@ -429,50 +478,13 @@ public final class JournalState implements ReplicatedState {
     return new Result(/* accepted= */ true, StreamHead.NONE).encode();
   }
 
-  /**
-   * Returns the offset at which a reader such as an outbox stops compaction, including uncommitted
-   * changes, or {@link #NO_LIMIT}.
-   */
-  private long latestCompactionLimit(String keyText) {
-    UncommittedWrite pending = uncommittedWrites.get(keyText);
-    return pending == null
-        ? compactionLimits.getOrDefault(keyText, NO_LIMIT)
-        : pending.head().sequenceNr();
-  }
-
-  /**
-   * Lets compaction proceed without waiting for a reader such as an outbox, and returns the encoded
-   * reply.
-   */
-  private ByteBuffer removeCompactionLimit(String reader) {
-    String keyText = COMPACTION_LIMIT_PREFIX + reader;
-    if (latestCompactionLimit(keyText) != NO_LIMIT) {
-      appendRecord(
-          keyText, encodeKey(keyText), /* value= */ null, List.of(), new StreamHead(NO_LIMIT, -1));
+  /** Appends or removes the marker of a journal migration, and returns the encoded reply. */
+  private ByteBuffer setClosed(boolean closes) {
+    if (closes != isClosed || uncommittedWrites.containsKey(CLOSED_KEY)) {
+      ByteBuffer value = closes ? ByteBuffer.allocate(0) : null;
+      appendRecord(CLOSED_KEY, encodeKey(CLOSED_KEY), value, List.of(), StreamHead.NONE);
     }
     return new Result(/* accepted= */ true, StreamHead.NONE).encode();
-  }
-
-  /**
-   * Stores the offset from which compaction must keep all records for a reader such as an outbox,
-   * unless that reader's limit is already higher. Returns the encoded reply.
-   */
-  private ByteBuffer setCompactionLimit(String reader, long offset) {
-    String keyText = COMPACTION_LIMIT_PREFIX + reader;
-    long currentLimit = latestCompactionLimit(keyText);
-    if (keyText.length() > 255
-        || (currentLimit == NO_LIMIT && compactionLimits.size() >= MAX_COMPACTION_LIMITS)) {
-      return Result.encodeFailure(
-          ErrorCode.INVALID_REQUEST,
-          "a journal can have at most %s outboxes, with names of up to 249 characters; remove one"
-              .formatted(MAX_COMPACTION_LIMITS));
-    }
-    if (offset > currentLimit) {
-      List<Header> link = List.of(new StreamLinkHeader(-1, offset).header());
-      appendRecord(
-          keyText, encodeKey(keyText), ByteBuffer.allocate(0), link, new StreamHead(offset, -1));
-    }
-    return Result.ofCompactionLimit(Math.max(currentLimit, offset)).encode();
   }
 
   private static ByteBuffer encodeKey(String keyText) {
@@ -518,11 +530,7 @@ public final class JournalState implements ReplicatedState {
   public void handleQuery(ByteBuffer query, Consumer<@Nullable ByteBuffer> respond) {
     if (ScanRequest.isScan(query)) {
       scans.handleScanRequest(query, respond);
-    } else if (query.equals(encodeKey(COMPACTION_LIMIT_PREFIX))) {
-      Map<String, Long> byReader = new TreeMap<>();
-      compactionLimits.forEach(
-          (key, limit) -> byReader.put(key.substring(COMPACTION_LIMIT_PREFIX.length()), limit));
-      respond.accept(new CompactionLimits(byReader).encode());
+
     } else if (startsWith(query, EntityHeads.QUERY_PREFIX)) {
       String text = UTF_8.decode(query.duplicate()).toString();
       respond.accept(encodeEntityHeads(text.substring(EntityHeads.QUERY_PREFIX.length())));
@@ -563,7 +571,12 @@ public final class JournalState implements ReplicatedState {
 
   @Override
   public long compactionLimit(long appliedOffset) {
-    return compactionLimits.values().stream().reduce(appliedOffset, Math::min);
+    return readers.compactionLimit(appliedOffset);
+  }
+
+  @Override
+  public Map<String, Double> readerWaitRatios() {
+    return readers.waitRatios();
   }
 
   @Override
@@ -574,8 +587,7 @@ public final class JournalState implements ReplicatedState {
   @Override
   public void handleTimePassed() {
     scans.expirePurges();
-    indexMemory.report(
-        CapacityLimit.OUTBOXES, (double) compactionLimits.size() / MAX_COMPACTION_LIMITS);
+    readers.handleTimePassed(indexMemory);
   }
 
   @Override

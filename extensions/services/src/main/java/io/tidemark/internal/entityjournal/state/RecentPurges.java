@@ -5,11 +5,16 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.readers.Registration;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.Deque;
 import java.util.HashMap;
-import java.util.Iterator;
-import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.TreeSet;
 import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the log offsets at which entities were recently purged, that is, completely erased.
@@ -26,8 +31,12 @@ import java.util.UUID;
 final class RecentPurges {
   private static final int RETAINED_PURGES = 10_000;
 
-  /** The offsets of committed purges by the hash of the stream's key, oldest first. */
-  private final Map<Long, Long> committed = new LinkedHashMap<>();
+  /** One committed purge of the events, the snapshots or the state whose key has this hash. */
+  private record Purge(long hash, long offset, boolean dropsUnread) {}
+
+  private final Deque<Purge> oldestFirst = new ArrayDeque<>();
+  private final NavigableSet<Purge> byKey =
+      new TreeSet<>(Comparator.comparingLong(Purge::hash).thenComparingLong(Purge::offset));
 
   private final Map<Long, Long> uncommitted = new HashMap<>();
   private long lastCommittedOffset = -1;
@@ -37,14 +46,15 @@ final class RecentPurges {
     uncommitted.put(hash(key), offset);
   }
 
-  /** Remembers a committed purge, which replaces any earlier purge of the same key. */
-  void addCommitted(String key, long offset) {
-    long hash = hash(key);
-    uncommitted.remove(hash, offset);
-    // Removing the key first moves it to the end, which keeps the map in the order of offsets.
-    committed.remove(hash);
-    committed.put(hash, offset);
-    lastCommittedOffset = offset;
+  void addCommitted(String key, long offset, boolean dropsUnread) {
+    uncommitted.remove(hash(key), offset);
+    add(new Purge(hash(key), offset, dropsUnread));
+  }
+
+  private void add(Purge purge) {
+    oldestFirst.add(purge);
+    byKey.add(purge);
+    lastCommittedOffset = purge.offset();
   }
 
   /** Returns the offset of the last committed purge of any entity, or −1 if there is none. */
@@ -52,21 +62,43 @@ final class RecentPurges {
     return lastCommittedOffset;
   }
 
-  /** Returns whether a later, committed purge has erased the entity's record at this offset. */
-  boolean isErased(StreamId id, long offset) {
-    return offset < lastCommittedOffset && offset < committedOffsetOf(id);
+  /**
+   * Returns whether a later, committed purge hides the entity's record at this offset. A reader
+   * still receives the events that it has yet to process, if it began before their purge.
+   *
+   * @param reader null for a query that is not a registered reader of events
+   */
+  boolean isErased(StreamId id, long offset, @Nullable Registration reader) {
+    return offset < lastCommittedOffset
+        && purgesAfter(id, offset).stream()
+            .anyMatch(it -> reader == null || offset < reader.limit() || hides(it, reader));
+  }
+
+  private static boolean hides(Purge purge, @Nullable Registration reader) {
+    return reader == null || purge.dropsUnread() || purge.offset() < reader.beganAt();
+  }
+
+  private NavigableSet<Purge> purgesAfter(StreamId id, long offset) {
+    long hash = hash(id.key());
+    return byKey.subSet(
+        new Purge(hash, offset, false), false, new Purge(hash, Long.MAX_VALUE, false), true);
   }
 
   /**
-   * Returns the offset of the last committed purge of an entity's events, snapshots or state, or −1
-   * if none is known.
+   * Returns the offset of the last committed purge that hides an entity's events, snapshots or
+   * state from the reader, or −1 if none is known.
    */
-  long committedOffsetOf(StreamId id) {
-    return committed.getOrDefault(hash(id.key()), -1L);
+  long committedOffsetOf(StreamId id, @Nullable Registration reader) {
+    for (Purge purge : purgesAfter(id, -1).descendingSet()) {
+      if (hides(purge, reader)) {
+        return purge.offset();
+      }
+    }
+    return -1;
   }
 
   boolean exceedsRetention() {
-    return committed.size() > RETAINED_PURGES;
+    return oldestFirst.size() > RETAINED_PURGES;
   }
 
   /**
@@ -75,9 +107,8 @@ final class RecentPurges {
    * purges to skip erased records.
    */
   void forgetBelow(long offset) {
-    Iterator<Long> oldest = committed.values().iterator();
-    while (exceedsRetention() && oldest.next() < offset) {
-      oldest.remove();
+    while (exceedsRetention() && oldestFirst.element().offset() < offset) {
+      byKey.remove(oldestFirst.remove());
     }
   }
 
@@ -87,7 +118,7 @@ final class RecentPurges {
   }
 
   boolean isEmpty() {
-    return committed.isEmpty() && uncommitted.isEmpty();
+    return oldestFirst.isEmpty() && uncommitted.isEmpty();
   }
 
   /**
@@ -95,19 +126,19 @@ final class RecentPurges {
    * not committed yet, or −1 if none is known.
    */
   long latestOffsetOf(StreamId id) {
-    long hash = hash(id.key());
-    return uncommitted.getOrDefault(hash, committed.getOrDefault(hash, -1L));
+    return uncommitted.getOrDefault(hash(id.key()), committedOffsetOf(id, /* reader= */ null));
   }
 
   void writeCheckpoint(FieldWriter fields) {
     fields.writeList(
-        committed.entrySet(),
-        (out, it) -> out.writeVarlong(it.getKey()).writeVarlong(it.getValue()));
+        oldestFirst,
+        (out, it) ->
+            out.writeVarlong(it.hash).writeVarlong(it.offset).writeVarlong(it.dropsUnread ? 1 : 0));
   }
 
   void readCheckpoint(FieldReader in) {
-    in.readList(it -> committed.put(it.readVarlong(), it.readVarlong()));
-    lastCommittedOffset = committed.values().stream().reduce(-1L, Math::max);
+    in.readList(it -> new Purge(it.readVarlong(), it.readVarlong(), it.readVarlong() != 0))
+        .forEach(this::add);
   }
 
   private static long hash(String key) {

@@ -149,9 +149,8 @@ public record EntityStream(JournalPartitions partitions, StreamId id, long asOfO
   /**
    * Erases the entity. The result is false if the entity has written more than the command expects.
    */
-  CompletionStage<Boolean> purge(JournalCommand.Purge purge) {
-    return withEntityInErrors(partitions.runCommand(partition(), purge))
-        .thenApply(JournalCommand.Result::accepted);
+  CompletionStage<Void> purge(JournalCommand.Purge purge) {
+    return withEntityInErrors(partitions.runCommand(partition(), purge)).thenApply(result -> null);
   }
 
   /** Reads the next page of the stream's records, newest first. */

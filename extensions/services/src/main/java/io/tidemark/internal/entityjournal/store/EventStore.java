@@ -180,17 +180,12 @@ public final class EventStore {
   /**
    * Erases an entity's events, snapshots and durable state, so that its sequence numbers restart at
    * 1.
+   *
+   * @param dropsUnread whether even the readers that began earlier no longer receive the events
    */
-  public CompletionStage<Void> purge(String persistenceId) {
-    return purge(new JournalCommand.Purge(persistenceId, "")).thenApply(erased -> null);
-  }
-
-  /**
-   * Erases an entity completely. If the entity has written more than the command expects, nothing
-   * is erased and the result is false.
-   */
-  public CompletionStage<Boolean> purge(JournalCommand.Purge purge) {
-    return stream(purge.persistenceId()).purge(purge);
+  public CompletionStage<Void> purge(String persistenceId, String stateTag, boolean dropsUnread) {
+    return stream(persistenceId)
+        .purge(new JournalCommand.Purge(persistenceId, stateTag, dropsUnread));
   }
 
   private EntityStream stream(String persistenceId) {

@@ -1,0 +1,183 @@
+package io.tidemark.projection;
+
+import static io.tidemark.entities.JournalQueries.IDENTIFIER;
+import static io.tidemark.entities.SharedNode.assertMessageContains;
+import static io.tidemark.entities.SharedNode.failureOf;
+import static io.tidemark.entities.SharedNode.result;
+import static io.tidemark.projection.RunningProjections.AWAIT_TIMEOUT;
+import static io.tidemark.projection.RunningProjections.eventually;
+import static io.tidemark.projection.RunningProjections.handler;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import akka.actor.typed.ActorSystem;
+import akka.persistence.query.Offset;
+import akka.persistence.state.DurableStateStoreRegistry;
+import akka.persistence.state.javadsl.DurableStateUpdateStore;
+import akka.projection.ProjectionId;
+import akka.projection.eventsourced.javadsl.EventSourcedProvider;
+import akka.projection.javadsl.ProjectionManagement;
+import io.tidemark.entities.Notebook;
+import io.tidemark.entities.ReplicatedJournal;
+import io.tidemark.testkit.TidemarkTestKit;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** What a projection's registration in the journal does for it, and to it. */
+@Tag("long")
+class RegisteredProjectionTest {
+  @RegisterExtension
+  private static final TidemarkTestKit TIDEMARK =
+      TidemarkTestKit.singleNode()
+          .withSettings(
+              """
+              include required(classpath("tidemark-journal.conf"))
+              tidemark.entities.partitions = 2
+              akka.projection.management { ask-timeout = 60 s, operation-timeout = 60 s }
+              """);
+
+  private static final Duration SOON = Duration.ofMillis(20);
+
+  private final ActorSystem<Void> system = TIDEMARK.node(1);
+  private final RunningProjections projections = new RunningProjections(system);
+  private final ProjectionManagement management = ProjectionManagement.get(system);
+  private final ReplicatedJournal journal = ReplicatedJournal.get(system);
+  private final List<String> seen = new CopyOnWriteArrayList<>();
+
+  @AfterEach
+  void stopProjections() {
+    projections.stopAll();
+  }
+
+  private ProjectionId start(String name, String key, String entityType) {
+    ProjectionId id = ProjectionId.of(name, key);
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+                id,
+                EventSourcedProvider.<String>eventsBySlices(
+                    system, IDENTIFIER, entityType, 0, 1023),
+                () -> handler(it -> seen.add(it.event())))
+            .withSaveOffset(1, SOON)
+            .withRestartBackoff(SOON, SOON, 0));
+    return id;
+  }
+
+  /** Starts a projection that has the name of its entity type, and lets it handle one event. */
+  private ProjectionId startAndCatchUp(String name) {
+    ProjectionId id = start(name, "0", name);
+    entity(name + "|first").write("first");
+    projections.awaitManageable(id);
+    result(journal.awaitProjection(name + "|first", id, management::getOffset, AWAIT_TIMEOUT));
+    return id;
+  }
+
+  private Notebook entity(String persistenceId) {
+    return Notebook.of(system, persistenceId, "", "");
+  }
+
+  @Test
+  void a_paused_projection_receives_deleted_and_purged_events_but_a_later_one_no_purged_events() {
+    var admin = TIDEMARK.client().admin();
+    ProjectionId id = startAndCatchUp("Paused");
+    result(admin.alterTopicConfigs("__journal", Map.of("min.compaction.lag.ms", "0"), List.of()));
+    result(management.pause(id));
+    entity("Paused|1").write("purged");
+    result(journal.purge("Paused|1"));
+    entity("Paused|1").write("deleted").write("kept").deleteEventsTo(1);
+
+    result(admin.compact("__journal"));
+    result(management.resume(id));
+
+    eventually().until(() -> seen.contains("kept"));
+    assertThat(seen).containsExactly("first", "purged", "deleted", "kept");
+    seen.clear();
+    start("Later", "0", "Paused");
+    eventually().until(() -> seen.contains("kept"));
+    assertThat(seen).doesNotContain("purged");
+  }
+
+  @Test
+  void a_running_projection_receives_each_event_although_its_entity_is_purged_at_once() {
+    startAndCatchUp("Racing");
+    List<Notebook> entities =
+        IntStream.range(0, 30).mapToObj(it -> entity("Racing|" + it)).toList();
+
+    for (int i = 0; i < entities.size(); i++) {
+      entities.get(i).write("closed");
+      journal.purge("Racing|" + i);
+    }
+
+    eventually().until(() -> seen.size() == 1 + entities.size());
+  }
+
+  @Test
+  void a_removed_projection_handles_nothing_whether_it_still_runs_or_starts_again() {
+    startAndCatchUp("Removed");
+
+    result(TidemarkProjection.remove(system, "Removed"));
+    entity("Removed|1").write("after the removal");
+
+    eventually().until(projections::failures, it -> it.contains("(key '0') was retired"));
+    start("Removed", "new", "Removed");
+    eventually().until(projections::failures, it -> it.contains("(key 'new') was retired"));
+    assertThat(seen).containsExactly("first");
+  }
+
+  @Test
+  void a_second_projection_with_the_same_name_and_slices_is_refused() {
+    startAndCatchUp("Shared");
+
+    start("Shared", "other", "Shared");
+
+    eventually().until(projections::failures, it -> it.contains("with the key '0'"));
+  }
+
+  @Test
+  @SuppressWarnings("unchecked")
+  void await_projection_waits_for_a_durable_state_and_rejects_an_unknown_entity() {
+    DurableStateUpdateStore<String> states =
+        DurableStateStoreRegistry.get(system)
+            .getDurableStateStoreFor(DurableStateUpdateStore.class, ReplicatedJournal.STATE_STORE);
+    result(states.upsertObject("Profile|1", 1, "address", ""));
+    Function<String, CompletionStage<Optional<Offset>>> noOffset =
+        id -> CompletableFuture.completedFuture(Optional.empty());
+
+    assertMessageContains(
+        failureOf(journal.awaitProjection("Profile|1", "id", noOffset, SOON)), "has not handled");
+    assertMessageContains(
+        failureOf(journal.awaitProjection("Profile|2", "id", noOffset, SOON)),
+        "nothing to wait for");
+  }
+
+  @Test
+  void callers_that_wait_for_the_same_instance_share_the_reads_of_its_offset() {
+    entity("Awaited|1").write("a");
+    AtomicInteger reads = new AtomicInteger();
+    Function<String, CompletionStage<Optional<Offset>>> readOffset =
+        id -> {
+          reads.incrementAndGet();
+          return CompletableFuture.completedFuture(Optional.empty());
+        };
+    long startNanos = System.nanoTime();
+
+    IntStream.range(0, 200)
+        .mapToObj(
+            it -> journal.awaitProjection("Awaited|1", "shared", readOffset, Duration.ofSeconds(1)))
+        .toList()
+        .forEach(waiting -> assertMessageContains(failureOf(waiting), "has not handled"));
+
+    long intervals = Duration.ofNanos(System.nanoTime() - startNanos).toMillis() / 20;
+    assertThat(reads.get()).isBetween(1, (int) intervals + 1);
+  }
+}

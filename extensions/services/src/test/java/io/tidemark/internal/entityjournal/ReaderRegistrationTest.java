@@ -1,0 +1,103 @@
+package io.tidemark.internal.entityjournal;
+
+import static io.tidemark.internal.entityjournal.ReaderModel.MAX_WAIT_MS;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
+import io.tidemark.internal.entityjournal.JournalCommand.SetReaderStatus;
+import io.tidemark.internal.readers.Registration.Instance;
+import io.tidemark.internal.readers.Registration.Status;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class ReaderRegistrationTest {
+  private static final String NAME = "projection/totals";
+  private static final IndexKey CARTS = IndexKey.type(StreamId.Kind.EVENTS, "Cart");
+
+  private final ReaderModel partition = new ReaderModel();
+
+  private void register(IndexKey selection, String key, String slices) {
+    partition.run(new RegisterReader(selection.readerId(NAME), new Instance(key, slices), 0));
+  }
+
+  private static IndexKey tag(String tag) {
+    return IndexKey.tag(StreamId.Kind.EVENTS, tag);
+  }
+
+  private ScanPage read() {
+    return partition.scan(ScanFilter.of(CARTS).forReader(CARTS.readerId(NAME)), 0, 1 << 20);
+  }
+
+  private long compactionLimit() {
+    return partition.state.compactionLimit(partition.endOffset());
+  }
+
+  @Test
+  void a_name_may_have_several_tags_but_cannot_move_from_tags_to_slices() {
+    register(tag("a"), "a", "0-1023");
+    register(tag("b"), "b", "0-1023");
+
+    assertThatThrownBy(() -> register(CARTS, "0", "0-255"))
+        .hasMessageContaining("has read events/tag/a");
+  }
+
+  @Test
+  void a_second_key_with_the_same_slices_is_refused_but_the_number_of_instances_may_change() {
+    register(CARTS, "mail", "0-1023");
+
+    assertThatThrownBy(() -> register(CARTS, "sms", "0-1023"))
+        .hasMessageContaining("with the key 'mail'");
+    register(CARTS, "mail-0", "0-511");
+    register(CARTS, "mail", "0-1023");
+  }
+
+  @Test
+  void a_retired_name_cannot_register_with_a_new_tag() {
+    register(tag("a"), "a", "0-1023");
+    partition.run(new SetReaderStatus(NAME, Status.RETIRED));
+    partition.run(new SetReaderStatus(NAME, Status.ACTIVE));
+
+    assertThatThrownBy(() -> register(tag("b"), "b", "0-1023")).hasMessageContaining("retired");
+  }
+
+  @Test
+  void a_stopped_reader_neither_limits_compaction_nor_expires_while_nothing_is_deleted() {
+    register(CARTS, "0", "0-1023");
+    partition.write("Cart|1");
+
+    partition.advanceTime(10 * MAX_WAIT_MS);
+
+    assertThat(compactionLimit()).isEqualTo(partition.endOffset());
+    assertThat(read().entries()).hasSize(1);
+  }
+
+  @Test
+  void a_reader_is_reported_while_a_deletion_waits_and_fails_after_the_maximum_wait() {
+    register(CARTS, "0", "0-1023");
+    partition.write("Cart|1");
+    long deletion = partition.delete("Cart|1");
+
+    partition.advanceTime(MAX_WAIT_MS / 2);
+    assertThat(partition.state.readerWaitRatios()).isEqualTo(Map.of(NAME, 0.5));
+    assertThat(compactionLimit()).isEqualTo(deletion);
+
+    partition.advanceTime(MAX_WAIT_MS / 2);
+    assertThat(compactionLimit()).isEqualTo(partition.endOffset());
+    assertThatThrownBy(this::read).hasMessageContainingAll(NAME, "tidemark.max-reader-wait");
+  }
+
+  @Test
+  void a_reader_does_not_expire_during_a_restore_or_directly_after_a_long_outage() {
+    register(CARTS, "0", "0-1023");
+    partition.write("Cart|1");
+    long deletion = partition.delete("Cart|1");
+
+    partition.nowMs += 2 * MAX_WAIT_MS;
+    partition.restart(/* fromCheckpoint= */ true);
+    partition.isRestoring = true;
+    partition.advanceTime(MAX_WAIT_MS);
+
+    assertThat(compactionLimit()).isEqualTo(deletion);
+  }
+}
