@@ -133,6 +133,13 @@ tests:
       - {series: 'tidemark_compaction_overdue_seconds{instance="a"}', values: '0+60x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkCompactionOverdue", alertstate="firing", severity="warning"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: TidemarkReaderFallsBehind
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_reader_wait_ratio{instance="a", topic="__journal", reader="projection/paused"}', values: '0.3x20'}
+      - {series: 'tidemark_reader_wait_ratio{instance="a", topic="__journal", reader="outbox/busy"}', values: '0.01x20'}
+    promql_expr_test:
+      - {expr: 'count(ALERTS{alertname="TidemarkReaderFallsBehind", alertstate="firing", severity="warning"})', eval_time: 8m, exp_samples: [{labels: '{}', value: 1}]}
   - name: TidemarkVoterLost
     interval: 1m
     input_series:

@@ -145,6 +145,13 @@ groups:
         annotations:
           summary: 'Compaction on {{ $labels.instance }} is {{ $value | humanizeDuration }} overdue'
           description: Replaced and deleted values stay on the disk. The dashboard names the partition and the reason.
+      - alert: TidemarkReaderFallsBehind
+        expr: max by (topic, reader) (tidemark_reader_wait_ratio) > 0.25
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.reader }} has used up {{ $value | humanizePercentage }} of the time for which compaction of {{ $labels.topic }} waits'
+          description: At 100 %, the deleted events that it has not processed are erased, and it fails. Let it catch up, or retire it with 'tidemark reader retire'.
       - alert: TidemarkBackupOverdue
         # Raise the limit if you have raised tidemark.backup.interval or upload-interval.
         expr: max by (namespace, job) (tidemark_backup_age_seconds) > 900

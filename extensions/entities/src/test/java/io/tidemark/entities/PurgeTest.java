@@ -14,6 +14,7 @@ import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.serialization.Serializer;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -120,7 +121,7 @@ class PurgeTest {
     startOutbox();
 
     await()
-        .atMost(SharedNode.LONG)
+        .atMost(Duration.ofSeconds(60))
         .until(
             () -> BackgroundFailures.get(system).current().toString(),
             it -> it.contains("outbox/Retired was retired"));

@@ -20,6 +20,7 @@ import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.SerializedPayload;
@@ -31,6 +32,7 @@ import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.jvm.ProjectTree;
@@ -249,6 +251,13 @@ class ManagementTest {
 
     var byTag =
         new ProjectionSource.Query(topic, IndexKey.tag(StreamId.Kind.EVENTS, "carts"), 0, 1023);
+    var reader =
+        new JournalCommand.RegisterReader(byTag.readerId("totals"), Registration.Instance.NONE, 0);
+    journal
+        .runCommand(topic.partitionOf(StreamId.Kind.EVENTS.of("Cart|1")), reader)
+        .thenCompose(registered -> events.delete("Cart|1", 1))
+        .toCompletableFuture()
+        .join();
     var afterFifthRecord = List.of(new ProjectionRecord.SerializedOffset("orders-0", "STR", "4@0"));
     var feed = new ProjectionRecordId.Instance("feed", "0");
     ProjectionStore store = new ProjectionStore(journal);

@@ -20,9 +20,12 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.SkippedEventStore;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineException;
 import io.tidemark.machines.MachineSet;
@@ -161,6 +164,31 @@ class MachineTopicsTest {
     assertEquals(1, run("skip-event", "--topic", type.topic(), "outbox/o", "a & b", "3"));
     assertEquals(0, run("skip-event", "--topic", type.topic(), "outbox/o", "a & b", "2"));
     assertTrue(join(outbox.reportFailure("a & b", 2, 1)));
+  }
+
+  @Test
+  void reader_command_retires_a_known_projection_or_outbox_for_good() {
+    var journal = Services.of(Node.of(TIDEMARK.node(1))).journal();
+    var projection =
+        new JournalCommand.RegisterReader(
+            IndexKey.tag(StreamId.Kind.EVENTS, "tag").readerId("projection/a & b"),
+            Registration.Instance.NONE,
+            0);
+    var type = MachineType.of("retiring", 0).withPartitions(1);
+    var outbox =
+        new OutboxClient(
+            StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).sender(), "o");
+    join(journal.runCommand(3, projection));
+    join(outbox.setCompactionLimit(0, 0));
+
+    assertEquals(1, run("reader", "retire", "outbox/unknown"));
+    assertEquals(0, run("reader", "retire", "projection/a & b"));
+    assertEquals(0, run("reader", "retire", "--topic", type.topic(), "outbox/o"));
+
+    assertThatThrownBy(() -> join(journal.runCommand(3, projection)))
+        .hasMessageContaining("was retired");
+    assertThatThrownBy(() -> join(outbox.setCompactionLimit(0, 0)))
+        .hasMessageContaining("was retired");
   }
 
   @Test
