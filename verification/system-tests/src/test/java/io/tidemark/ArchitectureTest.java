@@ -48,6 +48,7 @@ class ArchitectureTest {
           "stream",
           "coordinator",
           "standby",
+          "readers",
           "entityjournal",
           "backup");
 

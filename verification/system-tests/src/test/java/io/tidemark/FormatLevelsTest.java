@@ -27,6 +27,7 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.SinceFeatureLevel;
 import io.tidemark.internal.wire.ControlMessage;
@@ -100,6 +101,7 @@ class FormatLevelsTest {
           ScanPage.class,
           ProjectionRecordId.class,
           ProjectionRecord.class,
+          Registration.class,
           NodeReport.class);
 
   @Test

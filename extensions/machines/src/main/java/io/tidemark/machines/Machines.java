@@ -11,7 +11,6 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.internal.session.SessionClient;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.cluster.internal.hosting.Readers;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.hosting.StandbyHost;
 import io.tidemark.cluster.internal.hosting.TopicDeclaration;
@@ -21,6 +20,7 @@ import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
+import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.ConfiguredTimerCrashGuard;
 import io.tidemark.machines.internal.ExternalCallExecutor;
@@ -247,7 +247,12 @@ public final class Machines implements Extension {
         declaredTopic,
         ApplicationDispatcher.ID,
         host ->
-            new MachineHost<>(logic, host, UUID.randomUUID(), attempts, Readers.maxWait(system)));
+            new MachineHost<>(
+                logic,
+                host,
+                UUID.randomUUID(),
+                attempts,
+                system.settings().config().getDuration(ReaderRegistry.MAX_WAIT_SETTING)));
     if (!calls.equals(ExternalCalls.none())) {
       new ExternalCallShutdown(system, type.name(), attempts).register();
     }

@@ -1,7 +1,7 @@
 package io.tidemark.projection.internal;
 
 import akka.actor.Cancellable;
-import io.tidemark.cluster.internal.hosting.Readers;
+import akka.actor.typed.ActorSystem;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
@@ -10,8 +10,10 @@ import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
+import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.readers.Registration.Instance;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -78,18 +80,18 @@ final class JournalRegistration {
    * @param savedRecords returns the records with the instance's saved positions
    */
   Cancellable followSavedOffsets(Supplier<List<StoredProjection>> savedRecords) {
-    Duration interval =
-        Collections.min(
-            List.of(MAX_UPDATE_INTERVAL, Readers.maxWait(journal.system()).dividedBy(10)));
+    ActorSystem<?> system = journal.system();
+    Duration maxWait = system.settings().config().getDuration(ReaderRegistry.MAX_WAIT_SETTING);
+    Duration interval = Collections.min(List.of(MAX_UPDATE_INTERVAL, maxWait.dividedBy(10)));
     // A failed update is simply left to the next one.
-    return journal
-        .system()
+    Runnable update = () -> savedRecords.get().forEach(this::advanceLimits);
+    return system
         .scheduler()
         .scheduleWithFixedDelay(
             Duration.ZERO,
             interval,
-            () -> savedRecords.get().forEach(this::advanceLimits),
-            journal.system().executionContext());
+            FatalFailureMonitor.get(system).failNodeOnError(update),
+            system.executionContext());
   }
 
   private void advanceLimits(StoredProjection saved) {

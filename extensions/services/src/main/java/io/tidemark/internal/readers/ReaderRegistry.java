@@ -27,7 +27,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: compaction applies no deletion at or above the limit of an active reader.
  */
 public final class ReaderRegistry {
-  /** The default of the setting {@code tidemark.max-reader-wait}. */
+  public static final String MAX_WAIT_SETTING = "tidemark.max-reader-wait";
+
+  /** The default of that setting, for tests and simulations. */
   public static final Duration DEFAULT_MAX_WAIT = Duration.ofDays(7);
 
   private static final int MAX_READERS = 1_000;
@@ -132,12 +134,13 @@ public final class ReaderRegistry {
 
   /**
    * Registers a reader that {@link #refusalOf} permits, or raises its limit. Returns the resulting
-   * limit, which decreases only if it was {@link Registration#UNTRACKED}.
+   * limit, which decreases only when a new instance starts for a reader that was {@link
+   * Registration#UNTRACKED}.
    */
   public long register(ReaderId id, Instance instance, long limit) {
     Registration old = latest.get(id);
     Registration next;
-    if (old == null || (old.limit() == Registration.UNTRACKED && limit != old.limit())) {
+    if (old == null || (old.limit() == Registration.UNTRACKED && !instance.equals(Instance.NONE))) {
       ReplicatedStateLog leaderLog = requireLog();
       next =
           new Registration(

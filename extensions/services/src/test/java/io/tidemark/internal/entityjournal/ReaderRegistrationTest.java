@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
 import io.tidemark.internal.entityjournal.JournalCommand.SetReaderStatus;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.readers.Registration.Instance;
 import io.tidemark.internal.readers.Registration.Status;
 import java.util.Map;
@@ -59,6 +60,18 @@ class ReaderRegistrationTest {
     partition.run(new SetReaderStatus(NAME, Status.ACTIVE));
 
     assertThatThrownBy(() -> register(tag("b"), "b", "0-1023")).hasMessageContaining("retired");
+  }
+
+  @Test
+  void a_projection_with_offsets_of_its_own_kind_stays_untracked_when_another_instance_starts() {
+    register(CARTS, "0", "0-511");
+    partition.run(new RegisterReader(CARTS.readerId(NAME), Instance.NONE, Registration.UNTRACKED));
+
+    partition.run(new RegisterReader(CARTS.readerId(NAME), Instance.NONE, 0));
+    partition.write("Cart|1");
+    partition.delete("Cart|1");
+
+    assertThat(compactionLimit()).isEqualTo(partition.endOffset());
   }
 
   @Test

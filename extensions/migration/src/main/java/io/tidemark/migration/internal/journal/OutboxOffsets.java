@@ -49,9 +49,8 @@ public final class OutboxOffsets {
       } else if (reader != null && reader.id().name().startsWith(NAME_PREFIX)) {
         outboxes.add(reader.id().name());
       }
-    } else if (bytes == null) {
-      lastEvents.remove(stream);
-    } else if (stream.kind() == StreamId.Kind.EVENTS) {
+    } else if (bytes != null && stream.kind() == StreamId.Kind.EVENTS) {
+      // A later tombstone changes nothing, because an outbox also publishes purged events.
       JournalRecord value = JournalRecord.decodeLeadingFields(bytes);
       if (value instanceof JournalRecord.Events
           || value instanceof JournalRecord.LargeValueCommit) {

@@ -30,6 +30,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.nio.ByteBuffer;
@@ -156,7 +157,8 @@ public final class NodeJournal implements JournalPartitions {
    * does not exist.
    */
   void startHosting() {
-    Duration maxReaderWait = Readers.maxWait(system);
+    Duration maxReaderWait =
+        system.settings().config().getDuration(ReaderRegistry.MAX_WAIT_SETTING);
     standbys.host(
         new TopicDeclaration(
             journal.topic(),

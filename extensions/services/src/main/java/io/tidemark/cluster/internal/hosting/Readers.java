@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.hosting;
 
-import akka.actor.typed.ActorSystem;
 import akka.pattern.Patterns;
 import io.tidemark.client.GroupException;
 import io.tidemark.cluster.internal.node.Node;
@@ -29,7 +28,6 @@ import java.util.stream.IntStream;
  * operations can be repeated after a failure, and return whether the reader is known.
  */
 public record Readers(Node node) {
-  static final String MAX_WAIT_SETTING = "tidemark.max-reader-wait";
 
   /** How often to try deleting an outbox's consumer group, which its consumers must first leave. */
   private static final int DELETE_ATTEMPTS = 120;
@@ -38,11 +36,6 @@ public record Readers(Node node) {
 
   private static final Set<ErrorCode> IN_USE =
       Set.of(ErrorCode.NON_EMPTY_GROUP, ErrorCode.INVALID_REQUEST);
-
-  /** Returns how long compaction waits for a reader. */
-  public static Duration maxWait(ActorSystem<?> system) {
-    return system.settings().config().getDuration(MAX_WAIT_SETTING);
-  }
 
   /** Retires or resumes a projection, whichever journals hold its events and its offsets. */
   public CompletionStage<Boolean> setProjectionStatus(String name, Status status) {

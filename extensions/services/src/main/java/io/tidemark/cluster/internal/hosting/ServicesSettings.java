@@ -2,6 +2,7 @@ package io.tidemark.cluster.internal.hosting;
 
 import com.typesafe.config.Config;
 import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.settings.SettingsCheck;
 import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
@@ -29,7 +30,8 @@ record ServicesSettings(GroupSettings groups, Set<String> retiredMachineTypes) {
    */
   static ServicesSettings from(Config config) {
     SettingsReader reader = new SettingsReader(config);
-    reader.getMillis(Readers.MAX_WAIT_SETTING, Duration.ofSeconds(1), Duration.ofDays(36_500));
+    reader.getMillis(
+        ReaderRegistry.MAX_WAIT_SETTING, Duration.ofSeconds(1), Duration.ofDays(36_500));
     long offsetsRetentionMs =
         reader.getMillis(
             "tidemark.groups.offsets-retention", Duration.ofMinutes(1), Duration.ofDays(36_500));
