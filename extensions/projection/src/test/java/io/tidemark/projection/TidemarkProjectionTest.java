@@ -52,6 +52,7 @@ import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.Notebook;
 import io.tidemark.entities.ReplicatedJournal;
 import io.tidemark.entities.SharedNode;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
@@ -333,7 +334,7 @@ class TidemarkProjectionTest {
             .withRestartBackoff(NEVER, NEVER, 0)
             .withStatusObserver(observer));
     eventually().until(() -> calls.size() == 1);
-    projections.start(projection(ProjectionId.of(type, newKey), slices(type, 0, 1023), waiting));
+    projections.start(projection(ProjectionId.of(type, newKey), halfWith(type + "|1"), waiting));
     eventually().until(() -> calls.size() == 2);
 
     calls.get(0).complete(Done.done());
@@ -343,6 +344,13 @@ class TidemarkProjectionTest {
     assertThat(projections.failures()).doesNotContain(type);
     calls.get(1).complete(Done.done());
     projections.awaitCaughtUp(type + "|1");
+  }
+
+  /** Returns a provider for the half of the slices that contains the entity. */
+  private SourceProvider<Offset, EventEnvelope<String>> halfWith(String persistenceId) {
+    StreamId entity = StreamId.Kind.EVENTS.of(persistenceId);
+    int minSlice = entity.slice() < 512 ? 0 : 512;
+    return slices(entity.entityType(), minSlice, minSlice + 511);
   }
 
   @Test
@@ -407,7 +415,7 @@ class TidemarkProjectionTest {
     startInstances("Cleared", 1, recording());
     assertSeenOnceStopped(List.of("a"));
     ProjectionId overlapping = ProjectionId.of("Cleared", "overlapping");
-    projections.start(projection(overlapping, slices("Cleared", 0, 1023), recording()));
+    projections.start(projection(overlapping, halfWith("Cleared|1"), recording()));
     eventually().until(() -> projections.hasStarted(overlapping));
     projections.awaitManageable(overlapping);
     result(management.pause(overlapping));

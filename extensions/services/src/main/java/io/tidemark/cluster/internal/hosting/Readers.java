@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal.hosting;
 
+import akka.Done;
 import akka.pattern.Patterns;
 import io.tidemark.client.GroupException;
 import io.tidemark.cluster.internal.node.Node;
@@ -94,9 +95,9 @@ public record Readers(Node node) {
     return Stages.traverse(elements, operation).thenApply(results -> results.contains(true));
   }
 
-  private CompletionStage<Void> deleteGroupIfRetired(String outbox, String topic, Status status) {
+  private CompletionStage<Done> deleteGroupIfRetired(String outbox, String topic, Status status) {
     if (status != Status.RETIRED) {
-      return CompletableFuture.completedFuture(null);
+      return CompletableFuture.completedFuture(Done.done());
     }
     return deleteGroup(GroupRequestRules.OUTBOX_PREFIX + outbox, topic, DELETE_ATTEMPTS);
   }
@@ -105,7 +106,7 @@ public record Readers(Node node) {
    * Deletes an outbox's consumer group with its offsets, and retries while the group still has
    * members. It succeeds if the group does not exist.
    */
-  private CompletionStage<Void> deleteGroup(String group, String topic, int remainingAttempts) {
+  private CompletionStage<Done> deleteGroup(String group, String topic, int remainingAttempts) {
     var admin = node.client().admin();
     // An outbox's group cannot be deleted while it has offsets, to protect it from an operator's
     // cleanup. If deleting the offsets fails, so does deleting the group.
@@ -113,12 +114,11 @@ public record Readers(Node node) {
         .deleteGroupOffsets(group, topic)
         .handle((done, failure) -> group)
         .thenCompose(admin::deleteGroup)
-        .<Void>thenApply(deleted -> null)
         .exceptionallyCompose(
             failure -> {
               if (FailureCauses.unwrap(failure) instanceof GroupException rejection) {
                 if (rejection.error() == ErrorCode.GROUP_ID_NOT_FOUND) {
-                  return CompletableFuture.completedFuture(null);
+                  return CompletableFuture.completedFuture(Done.done());
                 } else if (remainingAttempts > 1 && IN_USE.contains(rejection.error())) {
                   return ForeignStages.detach(
                       Patterns.after(
