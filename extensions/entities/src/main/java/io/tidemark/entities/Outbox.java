@@ -178,7 +178,6 @@ public final class Outbox {
       ProducerSettings<K, V> producer,
       BiFunction<String, E, List<ProducerRecord<K, V>>> messages) {
     MachineOutboxLog log = new MachineOutboxLog(StartedMachineType.of(machines), name);
-
     BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> convert =
         (id, event) -> serializeAndValidate(messages.apply(id, (E) event), producer, log.system());
     return new Outbox(log, it -> log.read(it, convert), log::skip, log.invoker())

@@ -15,7 +15,7 @@ import org.slf4j.Logger;
 
 /**
  * Passes the events of one partition to the handler of an outbox, and retries each event until the
- * handler succeeds, an operator skips the event, or its entity is purged (completely erased).
+ * handler succeeds, an operator skips the event, or a purge drops the entity's unread events.
  *
  * <p>Dropping a failing event would silently lose a message, so the partition waits, and the
  * cluster's status shows the shell command with which an operator can skip the event. The interface

@@ -4,7 +4,7 @@
  *
  * <p>Start with {@link ProjectionStore}, which keeps each {@link ProjectionRecord} as a durable
  * state. {@link ProjectionBacklog} compares those records with the journal, for the lag in the
- * cluster's status and for a purge that waits for projections. Nothing here uses Akka: the module
- * {@code projection} connects this package to Akka Projections.
+ * cluster's status and for the limits up to which compaction may proceed. Nothing here uses Akka:
+ * the module {@code projection} connects this package to Akka Projections.
  */
 package io.tidemark.internal.entityjournal.projection;
