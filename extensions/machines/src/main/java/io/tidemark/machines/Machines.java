@@ -20,6 +20,7 @@ import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
+import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.ConfiguredTimerCrashGuard;
@@ -262,7 +263,13 @@ public final class Machines implements Extension {
     standbys.host(
         declaredTopic,
         ApplicationDispatcher.ID,
-        host -> new MachineHost<>(logic, host, UUID.randomUUID(), attempts));
+        host ->
+            new MachineHost<>(
+                logic,
+                host,
+                UUID.randomUUID(),
+                attempts,
+                system.settings().config().getDuration(ReaderRegistry.MAX_WAIT_SETTING)));
     if (!calls.equals(ExternalCalls.none())) {
       new ExternalCallShutdown(system, type.name(), attempts).register();
     }

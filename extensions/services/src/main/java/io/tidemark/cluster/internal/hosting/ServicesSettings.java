@@ -2,6 +2,7 @@ package io.tidemark.cluster.internal.hosting;
 
 import com.typesafe.config.Config;
 import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.settings.SettingsCheck;
 import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
@@ -23,6 +24,8 @@ record ServicesSettings(GroupSettings groups) {
    */
   static ServicesSettings from(Config config) {
     SettingsReader reader = new SettingsReader(config);
+    reader.getMillis(
+        ReaderRegistry.MAX_WAIT_SETTING, Duration.ofSeconds(1), Duration.ofDays(36_500));
     long offsetsRetentionMs =
         reader.getMillis(
             "tidemark.groups.offsets-retention", Duration.ofMinutes(1), Duration.ofDays(36_500));
