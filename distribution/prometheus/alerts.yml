@@ -96,6 +96,13 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} has lag, and has not moved for {{ $value | humanizeDuration }}'
           description: Its consumer hangs, or fails on a record. The dashboard names the member and the offset.
+      - alert: TidemarkProjectionStalled
+        expr: max by (namespace, job, projection) (tidemark_projection_failing) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Projection {{ $labels.projection }} keeps failing, or its handler does not complete'
+          description: Its read model is getting out of date. The command 'tidemark status' names the event and the cause.
       - alert: TidemarkMachinesAreFaulty
         expr: tidemark_machines_unavailable > 0 or increase(tidemark_machines_divergences_total[15m]) > 0
         for: 1m

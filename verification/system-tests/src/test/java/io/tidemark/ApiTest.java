@@ -45,7 +45,7 @@ class ApiTest {
       """
       Acl Backup BackupProgress CommittableMessage Consumer.DrainingControl ConsumerEvent.Assigned
       ConsumerEvent.Lost ConsumerEvent.OutOfRange ConsumerEvent.Revoked ConsumerEvent.Truncated
-      ConsumerRecord Header JournalMigration.Plugins NewTopic
+      ConsumerRecord EventPosition Header JournalMigration.Plugins NewTopic
       ProducerBehavior.Failed ProducerBehavior.Flush
       ProducerBehavior.Send ProducerBehavior.Sent ProducerMessage ProducerMessage.Result
       ProducerRecord StartPosition.At StartPosition.Earliest StartPosition.Latest

@@ -131,7 +131,7 @@ final class JournalDurableStateStore
     return new OffsetQuery(stores, filter, startOffset, mode)
         .source(
             () -> {
-              LatestRevisionLoader revisionLoader = new LatestRevisionLoader(stores);
+              LatestRevisionLoader revisionLoader = new LatestRevisionLoader(stores, mode);
               return scanResult ->
                   revisionLoader
                       .stateToEmit(scanResult)

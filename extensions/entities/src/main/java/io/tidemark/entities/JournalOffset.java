@@ -23,8 +23,12 @@ import org.jspecify.annotations.Nullable;
 public final class JournalOffset extends Offset {
   private final QueryPosition position;
 
-  private JournalOffset(QueryPosition position) {
+  /** The position of the element that carries this offset. It is not stored with the offset. */
+  final @Nullable EventPosition element;
+
+  private JournalOffset(QueryPosition position, @Nullable EventPosition element) {
     this.position = position;
+    this.element = element;
   }
 
   /**
@@ -36,18 +40,18 @@ public final class JournalOffset extends Offset {
    */
   static JournalOffset startOf(Offset requested, JournalTopic journal, int minSlice, int maxSlice) {
     if (requested.equals(Offset.noOffset())) {
-      return new JournalOffset(QueryPosition.beginning(journal, minSlice, maxSlice));
+      return new JournalOffset(QueryPosition.beginning(journal, minSlice, maxSlice), null);
     }
     if (!(requested instanceof JournalOffset journalOffset)) {
       throw new IllegalArgumentException(
           "%s is an offset of another journal. Give the projection a new name. To keep its read model after a journal migration, let it read from JournalQueries.AFTER_MIGRATION"
               .formatted(requested));
     }
-    return new JournalOffset(journalOffset.position.narrowedTo(journal, minSlice, maxSlice));
+    return new JournalOffset(journalOffset.position.narrowedTo(journal, minSlice, maxSlice), null);
   }
 
   static JournalOffset fromBytes(ByteBuffer bytes) {
-    return new JournalOffset(QueryPosition.fromBytes(bytes));
+    return new JournalOffset(QueryPosition.fromBytes(bytes), null);
   }
 
   /** Returns where a query resumes, by partition. */
@@ -67,7 +71,11 @@ public final class JournalOffset extends Offset {
    * Returns a copy with a new position in one partition. See {@link QueryPosition#withPosition}.
    */
   JournalOffset withPosition(int partition, LogPosition nextPosition, int emittedElements) {
-    return new JournalOffset(position.withPosition(partition, nextPosition, emittedElements));
+    return new JournalOffset(position.withPosition(partition, nextPosition, emittedElements), null);
+  }
+
+  JournalOffset withElement(EventPosition emitted) {
+    return new JournalOffset(position, emitted);
   }
 
   /** Returns whether the query has emitted the whole record at this log offset. */

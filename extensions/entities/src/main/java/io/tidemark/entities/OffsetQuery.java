@@ -13,6 +13,7 @@ import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import java.util.ArrayList;
@@ -191,23 +192,25 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
    *
    * @param previousOffset the query's offset before this record
    */
-  private static <T> List<T> buildElements(
+  private <T> List<T> buildElements(
       List<Function<Offset, T>> elementFactories,
       ScanResult scanResult,
       JournalOffset previousOffset) {
     List<T> elements = new ArrayList<>();
-    for (int i = previousOffset.emittedElements(scanResult.partition(), scanResult.nextPosition());
+    int partition = scanResult.partition();
+    LogPosition next = scanResult.nextPosition();
+    // Read models store this text, so it must never change. Offsets of different journals are
+    // unrelated, and the instances for two tags pass through a partition independently.
+    String source = filter.terms().get(0).name() + "/" + partition + "@" + next.journal();
+    for (int i = previousOffset.emittedElements(partition, next);
         i < elementFactories.size();
         i++) {
       if (elementFactories.get(i) != null) {
         // The last element completes the record, so a resumed query need not read it again.
         int emittedElements = i + 1 == elementFactories.size() ? 0 : i + 1;
-        elements.add(
-            elementFactories
-                .get(i)
-                .apply(
-                    previousOffset.withPosition(
-                        scanResult.partition(), scanResult.nextPosition(), emittedElements)));
+        JournalOffset offset = previousOffset.withPosition(partition, next, emittedElements);
+        EventPosition position = new EventPosition(source, next.offset() - 1, i);
+        elements.add(elementFactories.get(i).apply(offset.withElement(position)));
       }
     }
     return elements;

@@ -5,6 +5,7 @@ import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.kit;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
@@ -112,6 +113,21 @@ class FailingEventsTest {
     result(runner.skip(idIn("Stuck", 0), 1));
 
     assertEquals(List.of(2), result(stuck));
+  }
+
+  @Test
+  @Tag("long")
+  void the_status_names_the_event_at_which_the_handler_of_an_outbox_never_completes() {
+    Notebook.of(idIn("Hanging", 0)).write("x");
+    CompletableFuture<Integer> response = new CompletableFuture<>();
+    EventHandlerRunner<String, Integer> runner = SharedNode.runnerOf("Hanging", it -> response);
+
+    var results = SharedNode.firstResults(runner, 0);
+
+    awaitFailure("outbox/Hanging", idIn("Hanging", 0), 1);
+    assertThat(failures()).contains("its handler has not completed for 30 s");
+    response.complete(7);
+    assertEquals(List.of(7), result(results));
   }
 
   private static Outbox retyped(String type) {

@@ -3,8 +3,10 @@ package io.tidemark.entities;
 import static io.tidemark.entities.SharedNode.all;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import akka.Done;
 import akka.persistence.query.DeletedDurableState;
 import akka.persistence.query.DurableStateChange;
 import akka.persistence.query.Offset;
@@ -14,6 +16,8 @@ import io.tidemark.entities.internal.journal.JournalStores;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
@@ -47,6 +51,28 @@ class StateQueriesTest {
             states
                 .currentChangesBySlices("Newest", 0, 1023, Offset.noOffset())
                 .map(StateQueriesTest::textOf)));
+  }
+
+  @Test
+  @Tag("long")
+  void a_live_query_that_resumes_from_an_offset_never_repeats_the_revision_with_that_offset() {
+    long revision = 0;
+    Offset offset = Offset.noOffset();
+    for (int round = 0; round < 200; round++) {
+      // The query meets the first revision while the second is being written.
+      CompletionStage<Done> first = states.upsertObject("Busy|1", ++revision, "a", "busy");
+      long next = ++revision;
+      var second = first.thenCompose(done -> states.upsertObject("Busy|1", next, "b", "busy"));
+      var emitted = result(states.changes("busy", offset).runWith(Sink.head(), system));
+      result(second);
+
+      var rest = all(states.currentChanges("busy", emitted.offset()));
+
+      assertThat(rest).extracting(StateQueriesTest::textOf).doesNotContain(textOf(emitted));
+      var last = rest.isEmpty() ? emitted : rest.get(0);
+      assertEquals("revision " + revision, textOf(last));
+      offset = last.offset();
+    }
   }
 
   @Test

@@ -109,7 +109,8 @@ public final class JournalMigration {
     /**
      * Returns options that migrate all entities with all checks enabled.
      *
-     * @param projections the names of the projections that will keep their read model. The
+     * @param projections the names of the projections that will keep their read model, and
+     *     therefore continue after the copied events. All others receive those events again. The
      *     migration fails unless the source has their offsets, because it could not otherwise
      *     verify that they have handled all events.
      */

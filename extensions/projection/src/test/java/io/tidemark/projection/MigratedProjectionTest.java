@@ -57,6 +57,12 @@ class MigratedProjectionTest {
                 EventSourcedProvider.<String>eventsByTag(system, query, "carts"),
                 () -> handler(it -> seen.add("tag " + it.event())))
             .withRestartBackoff(SOON, SOON, 0));
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+                ProjectionId.of("unlisted", "all"),
+                EventSourcedProvider.<String>eventsBySlices(system, query, "Cart", 0, 1023),
+                () -> handler(it -> seen.add("unlisted " + it.event())))
+            .withRestartBackoff(SOON, SOON, 0));
     for (var range : EventSourcedProvider.sliceRanges(system, query, ranges)) {
       projections.start(
           TidemarkProjection.atLeastOnce(
@@ -80,22 +86,25 @@ class MigratedProjectionTest {
   }
 
   @Test
-  void projections_keep_their_names_and_continue_after_the_copied_events() {
+  void only_the_listed_projections_continue_after_the_copied_events_and_all_keep_their_names() {
     Notebook cart = Notebook.of(system, "Cart|a", "", "").write(event("early"));
     start(JournalQueries.IDENTIFIER, 1);
-    stopAfter("tag early", "slices early");
+    stopAfter("tag early", "slices early", "unlisted early");
     cart.write(event("late"));
     JournalMigration migration =
-        JournalMigration.of(system, Plugins.TIDEMARK, NEW, Options.of(Set.of("by-tag")), it -> {});
-    assertMessageContains(failureOf(migration.finish()), "[by-slices, by-tag] have not handled");
+        JournalMigration.of(
+            system, Plugins.TIDEMARK, NEW, Options.of(Set.of("by-tag", "by-slices")), it -> {});
+    assertMessageContains(
+        failureOf(migration.finish()), "[by-slices, by-tag, unlisted] have not handled");
     start(JournalQueries.IDENTIFIER, 1);
-    stopAfter("tag late", "slices late");
+    stopAfter("tag late", "slices late", "unlisted late");
 
-    assertEquals(List.of("by-slices", "by-tag"), result(migration.finish()).projections());
+    assertEquals(
+        List.of("by-slices", "by-tag", "unlisted"), result(migration.finish()).projections());
     Notebook.of(system, "Cart|a", NEW.journal(), NEW.snapshotStore()).write(event("new"));
 
     start(NEW.query(), 2);
-    stopAfter("tag new", "slices new");
+    stopAfter("tag new", "slices new", "unlisted early", "unlisted late", "unlisted new");
     start(NEW.query(), 2);
     projections.awaitManageable(ProjectionId.of("by-tag", "carts"));
     result(ProjectionManagement.get(system).clearOffset(ProjectionId.of("by-tag", "carts")));

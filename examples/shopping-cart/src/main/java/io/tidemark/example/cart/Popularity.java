@@ -1,32 +1,63 @@
 package io.tidemark.example.cart;
 
 import akka.Done;
+import io.tidemark.entities.EventPosition;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.Effect;
 import io.tidemark.machines.Effects;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Query;
+import java.util.HashMap;
+import java.util.Map;
 
-/** The read model: a state machine for each item, which sums the item's quantity over all carts. */
-record Popularity(long quantity) {
-  record Adjust(int difference) implements Command<Popularity, Done> {}
+/**
+ * The read model: a state machine for each item, which sums the item's quantity over all carts.
+ *
+ * @param applied the position of the last counted event in each partition of the journal
+ */
+record Popularity(long quantity, Map<String, EventPosition> applied) {
+  record Adjust(int difference, EventPosition position) implements Command<Popularity, Done> {}
+
+  /** Empties the model of one item before a rebuild. */
+  record Clear() implements Command<Popularity, Done> {}
 
   record GetQuantity() implements Query<Popularity, Long> {}
 
-  record Adjusted(int difference) {}
+  sealed interface Event {}
 
-  static final MachineType<Adjusted, Popularity> TYPE =
-      MachineType.<Adjusted, Popularity>of("popularity", new Popularity(0))
+  record Adjusted(int difference, EventPosition position) implements Event {}
+
+  record Cleared() implements Event {}
+
+  private static final Popularity EMPTY = new Popularity(0, Map.of());
+
+  static final MachineType<Event, Popularity> TYPE =
+      MachineType.<Event, Popularity>of("popularity", EMPTY)
           .onCommand(Adjust.class, Popularity::adjust)
+          .onCommand(Clear.class, Popularity::clear)
           .onQuery(GetQuantity.class, (popularity, query) -> popularity.quantity())
-          .onEvent(Adjusted.class, Popularity::adjusted);
+          .onEvent(Adjusted.class, Popularity::adjusted)
+          .onEvent(Cleared.class, (popularity, event) -> EMPTY);
 
-  private Effect<Adjusted, Popularity, Done> adjust(
-      Adjust command, Effects<Adjusted, Popularity> effects) {
-    return effects.persist(new Adjusted(command.difference())).thenReply(updated -> Done.done());
+  private Effect<Event, Popularity, Done> adjust(
+      Adjust command, Effects<Event, Popularity> effects) {
+    EventPosition position = command.position();
+    if (!position.isAfter(applied.get(position.source()))) {
+      // The projection repeats this event, for example after a crash.
+      return effects.reply(Done.done());
+    }
+    return effects
+        .persist(new Adjusted(command.difference(), position))
+        .thenReply(updated -> Done.done());
   }
 
   private Popularity adjusted(Adjusted event) {
-    return new Popularity(quantity + event.difference());
+    Map<String, EventPosition> positions = new HashMap<>(applied);
+    positions.put(event.position().source(), event.position());
+    return new Popularity(quantity + event.difference(), Map.copyOf(positions));
+  }
+
+  private Effect<Event, Popularity, Done> clear(Clear command, Effects<Event, Popularity> effects) {
+    return effects.persist(new Cleared()).thenReply(updated -> Done.done());
   }
 }

@@ -11,6 +11,7 @@ import akka.projection.ProjectionId;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
 import akka.projection.javadsl.Handler;
 import akka.projection.javadsl.ProjectionManagement;
+import io.tidemark.entities.EventPosition;
 import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.ReplicatedJournal;
 import io.tidemark.machines.MachineSet;
@@ -62,11 +63,9 @@ final class PopularityProjection {
     if (!(envelope.event() instanceof Cart.QuantitySet event)) {
       return CompletableFuture.completedFuture(Done.done());
     }
-    // After a crash, the projection repeats the events since its last saved offset. The state
-    // machine recognizes each of them by this key, and does not count it again.
-    String idempotencyKey = envelope.persistenceId() + "#" + envelope.sequenceNr();
     int difference = event.quantity() - event.previousQuantity();
-    return items.refFor(event.item()).ask(new Popularity.Adjust(difference), idempotencyKey);
+    EventPosition position = EventPosition.of(envelope.offset());
+    return items.refFor(event.item()).ask(new Popularity.Adjust(difference, position));
   }
 
   CompletionStage<Long> quantityOf(String item) {

@@ -234,7 +234,7 @@ public final class MigrationRunner {
         source.setClosedToWrites(true);
         requireSourceUnchanged(initialFingerprints);
       }
-      carryOverProjections(caughtUp);
+      carryOverProjections(caughtUpByName.keySet());
       target.markMigrationFinished(plan.ids().isEmpty());
       if (plan.ids().isEmpty()) {
         target.setClosedToWrites(false);
@@ -246,28 +246,28 @@ public final class MigrationRunner {
   }
 
   /**
-   * Stores offsets that let the projections continue after the copied events, if the target is a
-   * replicated journal. This is skipped if only some entities were migrated, or if the migration
-   * has finished before, because the projections could then skip events that the application has
-   * written to the target.
+   * Stores offsets that let the listed projections continue after the copied events, and all others
+   * begin before them, if the target is a replicated journal. This is skipped if only some entities
+   * were migrated, or if the migration has finished before, because the projections could then skip
+   * events that the application has written to the target.
    */
-  private void carryOverProjections(List<String> caughtUp) {
+  private void carryOverProjections(Set<String> allNames) {
     if (!(target instanceof TidemarkJournal replicated)
         || plan.ids().isPresent()
         || replicated.isMigrationFinished()) {
       return;
     }
-    Set<String> names = new HashSet<>(caughtUp);
-    names.removeAll(plan.ignoredProjections());
-    names.addAll(plan.requirements().projections());
-    names.removeIf(name -> name.startsWith(OutboxOffsets.NAME_PREFIX));
+    Set<String> names = new HashSet<>(plan.requirements().projections());
     Map<ProjectionRecordId, ProjectionRecord> portable = new HashMap<>();
     if (source instanceof TidemarkJournal replicatedSource) {
+      // These projections have offsets for the source, which would make them reject the target.
+      names.addAll(allNames);
       portable.putAll(replicatedSource.projectionOffsets().portableRecords());
     } else if (source instanceof SqlJournal tables) {
       portable.putAll(tables.portableProjectionRecords());
     }
-    replicated.projectionOffsets().carryOver(names, portable);
+    names.removeIf(name -> name.startsWith(OutboxOffsets.NAME_PREFIX));
+    replicated.projectionOffsets().carryOver(names, plan.requirements().projections(), portable);
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.tidemark.projection.internal;
 
+import static io.tidemark.entities.internal.handler.EventHandlerRunner.HANDLER_TIME_LIMIT;
+
 import akka.persistence.query.DurableStateChange;
 import akka.projection.HandlerRecoveryStrategy;
 import akka.projection.ProjectionId;
@@ -12,19 +14,22 @@ import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
- * Shows the event at which a projection's instance fails in the cluster's status, and passes all
- * notifications on to the application's own observer. This class is thread-safe.
+ * Shows the event at which a projection's instance fails or is stuck in the cluster's status, and
+ * passes all notifications on to the application's own observer. This class is thread-safe.
  *
  * <p>Akka only logs a failure and restarts the projection, so a read model could stand still for
  * days without anybody noticing.
  */
 final class FailureReporter<E> extends StatusObserver<E> {
+  private static final Logger LOG = EscapingLogger.of(FailureReporter.class);
   private static final int MAX_TRACKED_ENVELOPES = 1_000;
 
   private final StatusObserver<E> observer;
@@ -61,10 +66,22 @@ final class FailureReporter<E> extends StatusObserver<E> {
     this.handlerStrategy = handlerStrategy;
   }
 
-  /** Removes the failure from the status for good, because the instance is stopping. */
+  /** Removes the failure from the status for good, because the instance has stopped. */
   synchronized void close() {
     clearFailure();
     isClosed = true;
+  }
+
+  /** Reports that the handler has exceeded its time limit. Its next success clears the report. */
+  synchronized void reportStall(E envelope) {
+    E oldest = envelopesInFlow.isEmpty() ? envelope : envelopesInFlow.get(0);
+    String reason =
+        "the handler has not completed %s for more than %s s, and all later events wait for it"
+            .formatted(describeInput(oldest), HANDLER_TIME_LIMIT.toSeconds());
+    if (!reason.equals(reportedReason)) {
+      LOG.warn("{} is stalled: {}. Give the handler's requests a timeout", instanceName, reason);
+    }
+    reportFailure(reason);
   }
 
   @Override
@@ -84,13 +101,9 @@ final class FailureReporter<E> extends StatusObserver<E> {
   public void error(
       ProjectionId projectionId, E envelope, Throwable cause, HandlerRecoveryStrategy strategy) {
     Throwable failure = FailureCauses.unwrap(cause);
-    String event = describe(envelope);
-    if (handlerStrategy instanceof GroupedHandlerStrategy<?>) {
-      event = "the group that begins with " + event;
-    }
     synchronized (this) {
       handlerFailure = failure;
-      reportFailure("the handler fails at %s with %s".formatted(event, failure));
+      reportFailure("the handler fails at %s with %s".formatted(describeInput(envelope), failure));
     }
     observer.error(projectionId, envelope, cause, strategy);
   }
@@ -190,6 +203,11 @@ final class FailureReporter<E> extends StatusObserver<E> {
       reportedReason = null;
       failures.clear(instanceName);
     }
+  }
+
+  private String describeInput(E firstEnvelope) {
+    boolean isGroup = handlerStrategy instanceof GroupedHandlerStrategy<?>;
+    return (isGroup ? "the group that begins with " : "") + describe(firstEnvelope);
   }
 
   /** Identifies an element without quoting the application's event. */

@@ -164,8 +164,10 @@ final class OffsetWriter implements QueryObserver {
       Query startingQuery,
       Offset requested,
       Function<Offset, CompletionStage<Offset>> resolve) {
-    QueryStart start =
-        new QueryStart(offsets, migratedProgress, requested, startOffset.isPresent(), resolve);
+    // A query that the provider restarts may ask for an offset that the handler has not reached,
+    // so only the first query can choose its start.
+    Optional<?> given = query == null ? startOffset : startOffset.map(stored -> requested);
+    QueryStart start = new QueryStart(offsets, migratedProgress, requested, given, resolve);
     return runInOrder(
         () -> {
           validateQuery(startingQuery);

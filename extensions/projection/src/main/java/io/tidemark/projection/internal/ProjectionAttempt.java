@@ -7,6 +7,7 @@ import akka.event.LoggingAdapter;
 import akka.projection.ProjectionId;
 import akka.projection.RunningProjection;
 import akka.projection.StatusObserver;
+import akka.projection.internal.AtMostOnce;
 import akka.projection.internal.InternalProjectionState;
 import akka.projection.internal.ProjectionSettings;
 import io.tidemark.cluster.internal.hosting.Services;
@@ -31,31 +32,39 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
   private final ActorSystem<?> system;
   private final InstanceOffsets offsets;
   private final OffsetWriter writer;
+  private final HandlerMonitor<E> monitor;
+  private final boolean isAtMostOnce;
 
   ProjectionAttempt(
       ActorSystem<?> system,
       ProjectionParts<O, E> projection,
       InstanceOffsets offsets,
       OffsetWriter writer,
+      HandlerMonitor<E> monitor,
       StatusObserver<E> observer) {
     super(
         projection.projectionId(),
         projection.provider().withAttribute(writer, system.executionContext()),
         projection.offsetStrategy(),
-        projection.handlerStrategy(),
+        monitor.observe(projection.handlerStrategy()),
         observer,
         ProjectionSettings.apply(system));
     this.system = system;
     this.offsets = offsets;
     this.writer = writer;
+    this.monitor = monitor;
+    this.isAtMostOnce = projection.offsetStrategy() instanceof AtMostOnce;
     writer.backgroundFailure().thenAccept(failure -> killSwitch().abort(failure));
   }
 
   /** Completes the stream after the elements in progress, and ends the handler's retries. */
   void stop() {
-    writer.close();
     killSwitch().shutdown();
-    abort().tryFailure(RunningProjection.AbortProjectionException$.MODULE$);
+    writer.close();
+    // An abort would keep an event from the handler although its offset has already been saved.
+    if (!isAtMostOnce) {
+      abort().tryFailure(RunningProjection.AbortProjectionException$.MODULE$);
+    }
   }
 
   /**
@@ -88,6 +97,10 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
 
   @Override
   public Future<Done> saveOffset(ProjectionId projectionId, O offset) {
+    // With retryAndSkip, Akka takes the abort for the last failed retry, and skips the event.
+    if (abort().isCompleted() && monitor.hasFailed()) {
+      return abort().future();
+    }
     return toScala(writer.save(offset).thenApply(saved -> Done.getInstance()));
   }
 

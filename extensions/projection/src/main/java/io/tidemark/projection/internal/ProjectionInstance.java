@@ -1,9 +1,12 @@
 package io.tidemark.projection.internal;
 
+import static io.tidemark.entities.internal.handler.EventHandlerRunner.HANDLER_TIME_LIMIT;
 import static io.tidemark.projection.internal.ProjectionAttempt.toScala;
 
 import akka.Done;
 import akka.NotUsed;
+import akka.actor.Cancellable;
+import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.japi.pf.PFBuilder;
 import akka.projection.RunningProjection;
@@ -15,10 +18,13 @@ import akka.stream.RestartSettings;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.RestartSource;
 import akka.stream.javadsl.Source;
+import io.tidemark.client.internal.ClientShutdown;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import scala.Option;
 import scala.concurrent.Future;
@@ -31,6 +37,9 @@ import scala.jdk.javaapi.OptionConverters;
  *
  * <p>To change the offset or the pause flag, Akka stops this instance, calls the setter, and then
  * runs a new instance.
+ *
+ * <p>An instance also stops early in Akka's coordinated shutdown. Its handler would otherwise fail
+ * at closed producers and state machines, and a recovery strategy could skip those events.
  */
 final class ProjectionInstance<O, E> implements RunningProjection, RunningProjectionManagement<O> {
   private final ActorSystem<?> system;
@@ -41,6 +50,7 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
 
   private @Nullable ProjectionAttempt<O, E> attempt;
   private CompletableFuture<Done> attemptEnded = CompletableFuture.completedFuture(Done.done());
+  private @Nullable Cancellable shutdownTask;
   private boolean isStopped;
 
   ProjectionInstance(ActorSystem<?> system, ProjectionParts<O, E> projection) {
@@ -56,7 +66,15 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
             projection.handlerStrategy());
   }
 
-  void start() {
+  synchronized void start() {
+    CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
+    shutdownTask =
+        shutdown.addCancellableTask(
+            CoordinatedShutdown.PhaseServiceRequestsDone(),
+            "tidemark-projection",
+            this::stopForShutdown);
+    // The task's phase may already have passed.
+    isStopped = shutdown.getShutdownReason().isPresent();
     RestartSettings backoff =
         projection
             .restartBackoff()
@@ -85,7 +103,8 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
   /** Returns the stream of one attempt, which must be materialized once. */
   synchronized akka.stream.scaladsl.Source<Done, Future<Done>> newAttempt() {
     OffsetWriter writer = new OffsetWriter(offsets);
-    attempt = new ProjectionAttempt<>(system, projection, offsets, writer, reporter);
+    HandlerMonitor<E> monitor = new HandlerMonitor<>();
+    attempt = new ProjectionAttempt<>(system, projection, offsets, writer, monitor, reporter);
     akka.stream.scaladsl.Source<Done, Future<Done>> stream;
     try {
       stream = attempt.mappedSource();
@@ -100,10 +119,21 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
     attemptEnded = ended;
     return stream.mapMaterializedValue(
         termination -> {
+          Runnable check = () -> monitor.checkForStall().ifPresent(reporter::reportStall);
+          Cancellable stallChecks =
+              system
+                  .scheduler()
+                  .scheduleWithFixedDelay(
+                      HANDLER_TIME_LIMIT, HANDLER_TIME_LIMIT, check, system.executionContext());
           termination.onComplete(
               result -> {
+                stallChecks.cancel();
                 writer.close();
-                return ended.complete(Done.done());
+                return result.isFailure()
+                        && !(result.failed().get()
+                            instanceof RunningProjection.AbortProjectionException$)
+                    ? ended.completeExceptionally(result.failed().get())
+                    : ended.complete(Done.done());
               },
               system.executionContext());
           return termination;
@@ -113,16 +143,33 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
   /**
    * Stops the instance. The future completes when the stream has ended and has saved its last
    * offset. It does not wait for the backoff after a failure, because that is when an operator
-   * needs to change the offset.
+   * needs to change the offset. If the stream had already failed, so does the future, which is how
+   * Akka's {@code ProjectionTestKit} learns of the failure.
    */
   @Override
-  public synchronized Future<Done> stop() {
+  public Future<Done> stop() {
+    return toScala(stopStream());
+  }
+
+  /** Stops the instance, but waits no longer for its handler than for a consumer's stream. */
+  private CompletionStage<Done> stopForShutdown() {
+    return stopStream()
+        .exceptionally(failure -> Done.done())
+        .completeOnTimeout(Done.done(), ClientShutdown.DRAIN_TIMEOUT_MS, TimeUnit.MILLISECONDS);
+  }
+
+  private synchronized CompletableFuture<Done> stopStream() {
     isStopped = true;
-    reporter.close();
     if (attempt != null) {
       attempt.stop();
     }
-    return toScala(attemptEnded.whenComplete((done, failure) -> restartKillSwitch.shutdown()));
+    return attemptEnded.whenComplete(
+        (done, failure) -> {
+          // Not before, because a handler that blocks the stop must stay in the status.
+          reporter.close();
+          restartKillSwitch.shutdown();
+          Optional.ofNullable(shutdownTask).ifPresent(Cancellable::cancel);
+        });
   }
 
   @Override

@@ -7,6 +7,7 @@ import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -17,15 +18,16 @@ import java.util.function.Function;
  * ProjectionRecord} tracks.
  *
  * <p>After the ranges of slices have changed, the partitions of one instance can have different
- * histories, which a single offset cannot express. For each record, the first of these applies: its
- * own positions, the offset that an operator has set, the end of the events that a journal
- * migration has copied, and the offset that the source provider asks for.
+ * histories, which a single offset cannot express. For each record, the first of these applies: an
+ * offset that the source provider asks for instead of the offset that it was given, the record's
+ * own positions, the offset that an operator has set, the positions that a journal migration has
+ * carried over, and the offset that the source provider asks for.
  */
 final class QueryStart {
   private final InstanceOffsets offsets;
   private final ProjectionRecord migratedProgress;
   private final Offset requested;
-  private final boolean hadStoredOffset;
+  private final Optional<?> given;
   private final Function<Offset, CompletionStage<Offset>> resolve;
 
   /**
@@ -37,19 +39,18 @@ final class QueryStart {
   /**
    * Prepares the decisions for one start of a query.
    *
-   * @param hadStoredOffset whether the source provider was given a stored offset, from which it has
-   *     derived the requested offset
+   * @param given the stored offset that the source provider was given, if any
    */
   QueryStart(
       InstanceOffsets offsets,
       ProjectionRecord migratedProgress,
       Offset requested,
-      boolean hadStoredOffset,
+      Optional<?> given,
       Function<Offset, CompletionStage<Offset>> resolve) {
     this.offsets = offsets;
     this.migratedProgress = migratedProgress;
     this.requested = requested;
-    this.hadStoredOffset = hadStoredOffset;
+    this.given = given;
     this.resolve = resolve;
   }
 
@@ -59,6 +60,9 @@ final class QueryStart {
    * @param query the part of the projection's query that the record tracks
    */
   CompletionStage<ProjectionRecord> withStartPositions(ProjectionRecord record, Query query) {
+    if (record.phase() != Phase.RESET && !given.map(requested::equals).orElse(true)) {
+      return startAt(requested, Phase.SAVED, record.withSource(query), query);
+    }
     if (record.source().equals(query) && !record.positions().isEmpty()) {
       return CompletableFuture.completedFuture(record);
     }
@@ -66,16 +70,20 @@ final class QueryStart {
     if (record.phase() != Phase.RESET
         && migratedProgress.source() instanceof Query migratedQuery
         && migratedQuery.journal().equals(query.journal())) {
-      List<Position> migratedEndPositions =
+      List<Position> migratedPositions =
           query.partitions().stream()
               .map(it -> migratedProgress.positionIn(it).orElseThrow())
               .toList();
       return CompletableFuture.completedFuture(
-          current.withProgress(Phase.SAVED, migratedEndPositions, List.of()));
+          current.withProgress(Phase.SAVED, migratedPositions, List.of()));
     }
     Offset start =
         (Offset) offsets.serializer.deserialize(record.offset()).orElse(defaultStartOf(record));
-    Phase phase = record.offset().isEmpty() ? Phase.STARTED : Phase.SAVED;
+    return startAt(start, record.offset().isEmpty() ? Phase.STARTED : Phase.SAVED, current, query);
+  }
+
+  private CompletionStage<ProjectionRecord> startAt(
+      Offset start, Phase phase, ProjectionRecord current, Query query) {
     return resolved
         .computeIfAbsent(start, resolve)
         .thenApply(
@@ -90,7 +98,7 @@ final class QueryStart {
   private Offset defaultStartOf(ProjectionRecord record) {
     // An operator may have cleared the offset after the provider received it. Starting at the
     // requested offset would undo that, and a rebuilt read model would lack the earlier events.
-    if (record.phase() == Phase.RESET && hadStoredOffset) {
+    if (record.phase() == Phase.RESET && given.isPresent()) {
       return Offset.noOffset();
     }
     return requested;

@@ -5,6 +5,7 @@ import akka.actor.AbstractExtensionId;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import akka.actor.ExtensionIdProvider;
 import akka.actor.Props;
 import akka.stream.SystemMaterializer;
 import com.typesafe.config.Config;
@@ -24,17 +25,22 @@ import org.slf4j.Logger;
  * the cluster's, which would rule out a rolling deployment. The application keeps its provider, and
  * members recognize each other's fast failover by a cluster role.
  */
-public final class FastFailover extends AbstractExtensionId<FastFailover.Started> {
+public final class FastFailover extends AbstractExtensionId<Extension>
+    implements ExtensionIdProvider {
   private static final Logger LOG = EscapingLogger.of(FastFailover.class);
+  private static final FastFailover INSTANCE = new FastFailover();
 
-  /** The instance that Akka requires of every extension. It has no operations. */
-  public record Started() implements Extension {}
+  /** Makes a configuration that includes {@code entity-failover.conf} twice load one extension. */
+  @Override
+  public FastFailover lookup() {
+    return INSTANCE;
+  }
 
   @Override
-  public Started createExtension(ExtendedActorSystem system) {
+  public Extension createExtension(ExtendedActorSystem system) {
     NodeStartHooks.of(system).add(() -> start(system));
     LateNodeStarter.spawnIfNeeded(system);
-    return new Started();
+    return new Extension() {};
   }
 
   /** Makes this node's entities depend on the lease, and starts the actor that renews the lease. */

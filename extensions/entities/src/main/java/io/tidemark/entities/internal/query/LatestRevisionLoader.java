@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.query;
 
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.entityjournal.JournalRecord;
@@ -16,9 +17,13 @@ import java.util.concurrent.CompletionStage;
  * Chooses the revisions that one running query for durable state changes emits.
  *
  * <p>The query scans the log, where a record may already have been superseded by a newer revision
- * of the same entity. This class then loads the latest revision instead. It remembers that revision
- * and skips the entity's records up to it, so that the query does not emit an older state after a
- * newer one.
+ * of the same entity. This class then loads the latest revision, remembers it, and skips the
+ * entity's older records, so that the query does not emit an older state after a newer one.
+ *
+ * <p>A current query ends before that revision's record, so it emits the revision at once. A live
+ * query waits until it reaches the record, because a revision that it emitted at an earlier offset
+ * would be repeated after a restart from that offset. It then emits the revision even if that has
+ * been superseded in turn, or a state that changes constantly would never be emitted.
  */
 public final class LatestRevisionLoader {
   /** A revision that was loaded ahead of the scan, and an upper bound for its log offset. */
@@ -26,9 +31,11 @@ public final class LatestRevisionLoader {
 
   private final JournalStores stores;
   private final SharedJournalReader reader;
+  private final boolean isLive;
   private final Map<StreamId, LoadedRevision> loadedAhead = new HashMap<>();
 
-  public LatestRevisionLoader(JournalStores stores) {
+  public LatestRevisionLoader(JournalStores stores, QueryMode mode) {
+    this.isLive = mode != QueryMode.CURRENT;
     this.stores = stores;
     this.reader = SharedJournalReader.of(stores);
   }
@@ -38,7 +45,9 @@ public final class LatestRevisionLoader {
     ScannedRecord record = scanResult.requireRecord();
     long revision = record.link().sequenceNr();
     LoadedRevision loaded = loadedAhead.remove(record.id());
+    boolean isAwaited = isLive && loaded != null && revision >= loaded.revision();
     if (loaded != null
+        && !isAwaited
         && !record.isPurge()
         && revision <= loaded.revision()
         && record.offset() <= loaded.maxOffset()) {
@@ -47,7 +56,7 @@ public final class LatestRevisionLoader {
       }
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    if (record.status() == ScannedRecord.Status.REPLACED) {
+    if (record.status() == ScannedRecord.Status.REPLACED && !isAwaited) {
       return loadLatestRevision(scanResult);
     }
     return reader
@@ -68,6 +77,7 @@ public final class LatestRevisionLoader {
    */
   private CompletionStage<Optional<JournalRecord.State>> loadLatestRevision(ScanResult scanResult) {
     StreamId id = scanResult.requireRecord().id();
+    long scannedRevision = scanResult.requireRecord().link().sequenceNr();
     return stores
         .call(started -> started.states().get(id.persistenceId()))
         .thenCompose(
@@ -81,7 +91,8 @@ public final class LatestRevisionLoader {
                               latest ->
                                   loadedAhead.put(
                                       id, new LoadedRevision(latest.revision(), head.offset())));
-                          return state;
+                          // The superseding write may be uncommitted, and may never succeed.
+                          return state.filter(it -> !isLive || it.revision() == scannedRevision);
                         }));
   }
 }

@@ -12,6 +12,7 @@ import static io.tidemark.entities.Counters.failoversOf;
 import static io.tidemark.entities.Counters.sendContinuously;
 import static io.tidemark.entities.Counters.startOn;
 import static io.tidemark.entities.Counters.uidOf;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -49,6 +50,17 @@ class FastFailoverTest {
       akka.cluster.split-brain-resolver.stable-after = 1 h
       akka.cluster.singleton.min-number-of-hand-over-retries = 4000
       """;
+
+  @Test
+  void a_node_starts_although_its_configuration_includes_fast_failover_twice() {
+    String include = "include required(classpath(\"entity-failover.conf\"))\n";
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.singleNode().withSettings(include + SETTINGS).start()) {
+      assertThat(kit.node(1).settings().config().getStringList("akka.library-extensions"))
+          .filteredOn(FastFailover.class.getName()::equals)
+          .hasSize(2);
+    }
+  }
 
   @Test
   void entities_of_a_dead_or_isolated_node_move_to_exactly_one_other_node() {

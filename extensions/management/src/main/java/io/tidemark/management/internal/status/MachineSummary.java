@@ -7,7 +7,9 @@ import io.tidemark.machines.internal.core.MachinesStatus;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.ToLongFunction;
+import java.util.stream.Collectors;
 
 /**
  * The cluster-wide totals for one state machine type, as shown by the dashboard and {@code tidemark
@@ -18,6 +20,7 @@ import java.util.function.ToLongFunction;
  * @param parked the timers, external calls and messages that have failed and are kept for a later
  *     retry
  * @param led the number of partitions whose leader is serving commands
+ * @param leaders for each node that leads some of the partitions, how many it leads
  * @param loaded the replicas that have loaded their state, and could take over as leader
  *     immediately
  */
@@ -30,6 +33,7 @@ public record MachineSummary(
     long parked,
     int led,
     int partitions,
+    Map<Integer, Long> leaders,
     int loaded,
     int replicas) {
 
@@ -93,6 +97,10 @@ public record MachineSummary(
         sum(leaders, MachinesStatus::parked),
         leaders.size(),
         partitions.size(),
+        partitions.stream()
+            .map(it -> view.image().requirePartition(it).leader())
+            .filter(leader -> leader >= 0)
+            .collect(Collectors.groupingBy(node -> node, TreeMap::new, Collectors.counting())),
         (int) replicas.stream().filter(MachineReplicaReport::loaded).count(),
         partitions.stream()
             .mapToInt(it -> view.image().requirePartition(it).replicas().size())

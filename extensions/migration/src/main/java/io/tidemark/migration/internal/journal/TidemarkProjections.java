@@ -32,8 +32,9 @@ import java.util.function.Predicate;
  *
  * <p>An offset in one journal cannot be translated into a position in the middle of another,
  * because the copy orders the entities differently. A migration therefore finishes only when the
- * projections have processed all events of the source. It then carries each projection over by
- * storing that its instances begin after the last copied event, whatever their keys are.
+ * projections have processed all events of the source. It then carries each projection that keeps
+ * its read model over by storing that its instances begin after the last copied event, whatever
+ * their keys are.
  */
 public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journal) {
   /**
@@ -83,21 +84,28 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
   /**
    * Lets projections continue in this journal, which must hold nothing but the finished copy.
    *
-   * @param names the projections that begin after the copied events
+   * @param names the projections for which to store where they begin
+   * @param keepingReadModel those that begin after the copied events. The others begin before them
    * @param portable records that do not depend on the journal. They do not replace an offset that a
    *     projection has already stored in Tidemark
    */
-  public void carryOver(Set<String> names, Map<ProjectionRecordId, ProjectionRecord> portable) {
+  public void carryOver(
+      Set<String> names,
+      Set<String> keepingReadModel,
+      Map<ProjectionRecordId, ProjectionRecord> portable) {
     Query allEvents =
         new Query(journal.journal(), IndexKey.all(StreamId.Kind.EVENTS), 0, StreamId.SLICES - 1);
     List<Position> endPositions =
         allEvents.partitions().stream().map(this::readEndPosition).toList();
+    List<Position> startPositions =
+        allEvents.partitions().stream().map(it -> new Position(it, LogPosition.START, 0)).toList();
     Map<ProjectionRecordId, ProjectionRecord> records = new HashMap<>(portable);
     for (String name : names) {
+      List<Position> positions = keepingReadModel.contains(name) ? endPositions : startPositions;
       records.put(
           new ProjectionRecordId.Migrated(name),
           new ProjectionRecord(
-              allEvents, Phase.SAVED, /* isPaused= */ false, endPositions, List.of()));
+              allEvents, Phase.SAVED, /* isPaused= */ false, positions, List.of()));
     }
     if (records.isEmpty()) {
       return;

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  *     INFO}. A cluster that would not survive the loss of one node has such a problem, and is
  *     therefore not healthy
  * @param reportedBy the ID of the reporting node
- * @param records the sum of all high watermarks in the application's topics
+ * @param records the sum of all high watermarks in the application's topics, and in those of its
+ *     entities and state machines
  * @param featureLevel the cluster-wide version of the stored and wire formats, or 0 while a new
  *     cluster is forming
  * @param commonLevel the highest feature level that all nodes support
@@ -98,7 +99,7 @@ public record ClusterStatusReport(
     long seriousProblems = problems.stream().filter(it -> it.severity() != Severity.INFO).count();
     long records =
         view.image().partitions().keySet().stream()
-            .filter(it -> !TopicName.isInternal(view.topicOf(it)))
+            .filter(it -> !TopicName.INTERNAL.contains(view.topicOf(it)))
             .mapToLong(it -> Math.max(0, view.mostAdvancedReplica(it).highWatermark()))
             .sum();
     return new ClusterStatusReport(

@@ -129,6 +129,7 @@ function machineTypeTable(types) {
       'Pending',
       'Parked',
       'Partitions led',
+      'Leaders',
       'Replicas loaded',
     ],
     types.map(it => [
@@ -139,6 +140,9 @@ function machineTypeTable(types) {
       formatNumber(it.pending),
       it.parked > 0 ? pill('WARNING', formatNumber(it.parked)) : '0',
       pill(it.led < it.partitions ? 'CRITICAL' : 'GOOD', `${it.led} of ${it.partitions}`),
+      Object.entries(it.leaders)
+        .map(([node, partitions]) => `Node ${node} leads ${formatNumber(partitions)}`)
+        .join(' · '),
       pill(it.loaded < it.replicas ? 'WARNING' : 'GOOD', `${it.loaded} of ${it.replicas}`),
     ]),
   );

@@ -98,7 +98,9 @@ async function loadPagedTable(view) {
   const rowRange = `${formatNumber(from + 1)} to ${formatNumber(from + rows.length)}`;
   render('fold', `${view.hideInternal ? 'Show' : 'Hide'} ${formatNumber(foldable)} internal`);
   render('table', table(headings, rows.map(cells)));
-  render('note', rows.length ? `${rowRange} of ${formatNumber(total)}` : 'None found');
+  const isAllHidden = total === 0 && foldable > 0;
+  const emptyNote = isAllHidden ? `All ${view.name} are internal, and hidden` : 'None found';
+  render('note', rows.length ? `${rowRange} of ${formatNumber(total)}` : emptyNote);
   setPagingButton('fold', foldable > 0 && !filter && {hideInternal: !view.hideInternal, from: 0});
   setPagingButton('previous', from > 0 && {from: Math.max(0, from - pageRows)});
   setPagingButton('next', from + pageRows < total && {from: from + pageRows});

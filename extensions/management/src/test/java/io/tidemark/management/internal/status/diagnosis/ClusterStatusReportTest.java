@@ -454,6 +454,7 @@ class ClusterStatusReportTest {
                 /* parked= */ 0,
                 /* led= */ 1,
                 /* partitions= */ 1,
+                /* leaders= */ Map.of(1, 1L),
                 /* loaded= */ 3,
                 /* replicas= */ 3)),
         status().machines());
