@@ -32,7 +32,7 @@ class DocSnippetsTest {
   @CsvSource({
     "how-to/consuming.md, ConsumingSnippets.java",
     "how-to/topic-to-database.md, ProjectionsExampleTest.java",
-    "how-to/projections.md, PopularityProjection.java",
+    "how-to/projections.md, PopularityProjection.java Popularity.java",
     "how-to/sharding.md, PartitionActors.java ShardingSnippets.java",
     "how-to/embedding.md, EmbeddingSnippets.java"
   })

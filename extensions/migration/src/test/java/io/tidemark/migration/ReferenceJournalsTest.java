@@ -352,7 +352,11 @@ class ReferenceJournalsTest {
       a_missing_r2dbc_projection_offset_counts_as_processed_only_if_it_is_old_enough_to_have_been_evicted() {
     AnyJournal old = emptied("r2dbc");
     AnyJournal own = newJournal(true);
-    JournalMigration migration = old.migrationTo(own);
+    JournalMigration migration =
+        old.migrationTo(
+            own,
+            Options.of(Set.of("totals"))
+                .accepting(Risk.DELETED_WITHOUT_SNAPSHOT, Risk.LEAVE_SOURCE_OPEN));
     // These two have the same slice.
     old.notebook("Cart|Aa").write(1);
     old.notebook("Cart|BB").write(1);
@@ -476,7 +480,9 @@ class ReferenceJournalsTest {
                       old.system(),
                       old.plugins(),
                       own.plugins(),
-                      Options.of(Set.of()).withIgnoredProjections(names).accepting(Risk.values()),
+                      Options.of(Set.of("totals"))
+                          .withIgnoredProjections(names)
+                          .accepting(Risk.values()),
                       it -> {})
                   .finish();
 

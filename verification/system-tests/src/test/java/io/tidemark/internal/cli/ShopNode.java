@@ -37,7 +37,7 @@ public final class ShopNode {
                       .thenReply(after -> after))
           .onEvent(Held.class, (held, event) -> held + 1);
 
-  private static final class Cart extends AbstractPersistentActor {
+  static final class Cart extends AbstractPersistentActor {
     @Override
     public String persistenceId() {
       return "Cart|7";
