@@ -1,11 +1,11 @@
 package io.tidemark.entities;
 
-import akka.persistence.query.Offset;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The place of an event in the order in which a query by tag or by slices emits the events of one
- * partition. A read model uses it to recognize the events that a projection repeats.
+ * partition. A read model uses it to recognize the events that a projection repeats. {@code
+ * JournalOffset.eventPositionOf} returns it for the offset in an envelope.
  *
  * <p>Store the last applied position of each {@link #source} together with the read model, and
  * apply an event only if its position {@linkplain #isAfter is after} the stored one. Unlike an
@@ -21,21 +21,6 @@ import org.jspecify.annotations.Nullable;
  * @param index the event's index among those that the query emits for that record
  */
 public record EventPosition(String source, long offset, int index) {
-  /**
-   * Returns the position of an event, or of a change of durable state.
-   *
-   * @param offset the offset in the envelope that a query by tag or by slices has emitted
-   * @throws IllegalArgumentException for any other offset, including one that has been stored
-   */
-  public static EventPosition of(Offset offset) {
-    if (offset instanceof JournalOffset journalOffset && journalOffset.element != null) {
-      return journalOffset.element;
-    }
-    throw new IllegalArgumentException(
-        "%s identifies no event. Pass the offset of an envelope from a query by tag or by slices"
-            .formatted(offset));
-  }
-
   /**
    * Returns whether the query emits this event after another event of the same source.
    *

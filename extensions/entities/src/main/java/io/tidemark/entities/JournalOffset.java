@@ -24,11 +24,26 @@ public final class JournalOffset extends Offset {
   private final QueryPosition position;
 
   /** The position of the element that carries this offset. It is not stored with the offset. */
-  final @Nullable EventPosition element;
+  private final @Nullable EventPosition element;
 
   private JournalOffset(QueryPosition position, @Nullable EventPosition element) {
     this.position = position;
     this.element = element;
+  }
+
+  /**
+   * Returns the position of an event, or of a change of durable state.
+   *
+   * @param offset the offset in the envelope that a query by tag or by slices has emitted
+   * @throws IllegalArgumentException for any other offset, including one that has been stored
+   */
+  public static EventPosition eventPositionOf(Offset offset) {
+    if (offset instanceof JournalOffset journalOffset && journalOffset.element != null) {
+      return journalOffset.element;
+    }
+    throw new IllegalArgumentException(
+        "%s identifies no event. Pass the offset of an envelope from a query by tag or by slices"
+            .formatted(offset));
   }
 
   /**

@@ -23,7 +23,7 @@ class EventPositionTest {
   private final Map<String, EventPosition> applied = new HashMap<>();
 
   private boolean applyIfNew(Offset offset) {
-    EventPosition position = EventPosition.of(offset);
+    EventPosition position = JournalOffset.eventPositionOf(offset);
     boolean isNew = position.isAfter(applied.get(position.source()));
     if (isNew) {
       applied.put(position.source(), position);
@@ -78,6 +78,7 @@ class EventPositionTest {
 
   @Test
   void an_offset_that_no_query_by_tag_or_by_slices_has_emitted_is_rejected() {
-    assertThrows(IllegalArgumentException.class, () -> EventPosition.of(Offset.sequence(1)));
+    assertThrows(
+        IllegalArgumentException.class, () -> JournalOffset.eventPositionOf(Offset.sequence(1)));
   }
 }

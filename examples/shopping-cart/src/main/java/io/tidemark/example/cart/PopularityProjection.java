@@ -12,6 +12,7 @@ import akka.projection.eventsourced.javadsl.EventSourcedProvider;
 import akka.projection.javadsl.Handler;
 import akka.projection.javadsl.ProjectionManagement;
 import io.tidemark.entities.EventPosition;
+import io.tidemark.entities.JournalOffset;
 import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.ReplicatedJournal;
 import io.tidemark.machines.MachineSet;
@@ -64,7 +65,7 @@ final class PopularityProjection {
       return CompletableFuture.completedFuture(Done.done());
     }
     int difference = event.quantity() - event.previousQuantity();
-    EventPosition position = EventPosition.of(envelope.offset());
+    EventPosition position = JournalOffset.eventPositionOf(envelope.offset());
     return items.refFor(event.item()).ask(new Popularity.Adjust(difference, position));
   }
 

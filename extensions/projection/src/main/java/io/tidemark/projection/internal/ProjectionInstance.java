@@ -21,6 +21,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.ClientShutdown;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -124,7 +125,10 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
               system
                   .scheduler()
                   .scheduleWithFixedDelay(
-                      HANDLER_TIME_LIMIT, HANDLER_TIME_LIMIT, check, system.executionContext());
+                      HANDLER_TIME_LIMIT,
+                      HANDLER_TIME_LIMIT,
+                      FatalFailureMonitor.get(system).failNodeOnError(check),
+                      system.executionContext());
           termination.onComplete(
               result -> {
                 stallChecks.cancel();
