@@ -153,7 +153,7 @@ groups:
           summary: 'Compaction on {{ $labels.instance }} is {{ $value | humanizeDuration }} overdue'
           description: Replaced and deleted values stay on the disk. The dashboard names the partition and the reason.
       - alert: TidemarkReaderFallsBehind
-        expr: max by (topic, reader) (tidemark_reader_wait_ratio) > 0.25
+        expr: max by (namespace, job, topic, reader) (tidemark_reader_wait_ratio) > 0.25
         for: 5m
         labels: {severity: warning}
         annotations:
