@@ -474,10 +474,13 @@ public final class FailoverCore {
    */
   private boolean mayBeBusyStarting(OtherMember member, RegisteredBroker broker) {
     boolean hasRefusedConnections = broker.expiredWhileFenced();
+    // Akka removes no downed member while another one is unreachable, so waiting for this member
+    // would lengthen the failover of the downed one.
+    long allowedUnreachableNanos =
+        downedUids.isEmpty() ? STARTING_MEMBER_SESSION_TIMEOUTS * node.sessionTimeoutNanos() : 0;
     return !broker.started()
         && !hasRefusedConnections
-        && !unreachableTimer.hasLasted(
-            member, STARTING_MEMBER_SESSION_TIMEOUTS * node.sessionTimeoutNanos())
+        && !unreachableTimer.hasLasted(member, allowedUnreachableNanos)
         && !sessionExpiredTimer.hasLasted(
             member, STARTING_MEMBER_STABLE_PERIODS * fallback.stablePeriodNanos());
   }

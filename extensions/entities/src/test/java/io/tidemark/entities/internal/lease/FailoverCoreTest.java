@@ -303,6 +303,18 @@ class FailoverCoreTest {
   }
 
   @Test
+  void an_unreachable_starting_member_gets_no_further_time_while_it_blocks_another_removal() {
+    change(0, broker(1), broker(2), broker(3), expired(starting(4)), broker(5));
+    change(0, expired(broker(3)).asRevoked());
+    advanceThrough(0, 3 * SESSION, OTHER, UNREACHABLE, member(4), member(5));
+    assertTrue(isDowned(UNREACHABLE));
+    assertEquals(List.of(), revocations());
+
+    advanceTo(3 * SESSION + 100 * MS, OTHER, UNREACHABLE, unreachableMember(4), member(5));
+    assertEquals(List.of("1 takes over from 4"), revocations());
+  }
+
+  @Test
   void a_starting_member_that_has_crashed_loses_its_lease_as_soon_as_its_session_expires() {
     change(0, broker(1), reportedDead(starting(2)).asExpiredWhileFenced());
     advanceThrough(0, 100 * MS, OTHER);
