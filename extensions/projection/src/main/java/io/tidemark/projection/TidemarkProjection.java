@@ -43,8 +43,9 @@ import java.util.function.Supplier;
  * class path. {@code ProjectionManagement} can read and change the offset, and pause an instance.
  *
  * <p>A projection that reads the replicated journal by slices stores its offsets by name and
- * partition, so its number of instances can change at any time. Each range of slices must consist
- * of whole partitions. Any other projection stores one offset for each {@code ProjectionId}.
+ * partition, so its number of instances can change, if {@code tidemark.resized-projections} lists
+ * it. Each range of slices must consist of whole partitions. Any other projection stores one offset
+ * for each {@code ProjectionId}.
  *
  * <p>An instance that starts deposes any other instance that has the same offsets. The deposed
  * instance can no longer save its progress, and restarts from the stored offset. In a restored

@@ -61,12 +61,16 @@ class RegisteredProjectionTest {
   }
 
   private ProjectionId start(String name, String key, String entityType) {
+    return start(name, key, entityType, 1023);
+  }
+
+  private ProjectionId start(String name, String key, String entityType, int maxSlice) {
     ProjectionId id = ProjectionId.of(name, key);
     projections.start(
         TidemarkProjection.atLeastOnce(
                 id,
                 EventSourcedProvider.<String>eventsBySlices(
-                    system, IDENTIFIER, entityType, 0, 1023),
+                    system, IDENTIFIER, entityType, 0, maxSlice),
                 () -> handler(it -> seen.add(it.event())))
             .withSaveOffset(1, SOON)
             .withRestartBackoff(SOON, SOON, 0));
@@ -141,6 +145,31 @@ class RegisteredProjectionTest {
     start("Shared", "other", "Shared");
 
     eventually().until(projections::failures, it -> it.contains("with the key '0'"));
+  }
+
+  @Test
+  void a_second_projection_with_the_same_name_and_another_number_of_instances_is_refused() {
+    startAndCatchUp("Twice");
+
+    start("Twice", "half", "Twice", 511);
+
+    eventually().until(projections::failures, it -> it.contains("tidemark.resized-projections"));
+    assertThat(projections.failures()).contains("(key 'half')").doesNotContain("(key '0')");
+  }
+
+  @Test
+  void the_status_reports_two_projections_with_the_same_id_that_keep_deposing_each_other() {
+    startAndCatchUp("Twins");
+    Notebook entity = entity("Twins|1");
+
+    start("Twins", "0", "Twins");
+
+    eventually()
+        .until(
+            () -> {
+              entity.write("next");
+              return projections.failures().contains("another instance has taken it over");
+            });
   }
 
   @Test

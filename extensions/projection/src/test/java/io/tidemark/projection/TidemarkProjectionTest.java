@@ -87,6 +87,7 @@ class TidemarkProjectionTest {
           .withSettings(
               """
               include required(classpath("tidemark-journal.conf"))
+              tidemark.resized-projections = [Resized, Rolling, Deposedold, Deposedsame, Merged, Grown]
               tidemark.entities.journal {
                 event-adapters.dropping = "io.tidemark.projection.TidemarkProjectionTest$Dropping"
                 event-adapter-bindings."java.lang.Long" = dropping

@@ -115,8 +115,8 @@ final class FailureReporter<E> extends StatusObserver<E> {
     synchronized (this) {
       isRestarting = true;
       boolean isReported = reportedReason != null && failure.equals(handlerFailure);
-      // Being deposed is a normal part of a failover. If it keeps happening, two projections with
-      // different numbers of instances may have the same name.
+      // Being deposed is a normal part of a failover. If it keeps happening, two projections may
+      // have the same ID.
       boolean isNormal = ProjectionStore.isConflict(failure) && ++depositions <= 2;
       if (!isReported && !isNormal) {
         reportFailure(describeStreamFailure(failure));

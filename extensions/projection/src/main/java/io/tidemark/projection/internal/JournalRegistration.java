@@ -50,7 +50,11 @@ final class JournalRegistration {
    * may start much later. The stage fails if a different projection has the same name.
    */
   CompletionStage<?> register() {
-    Instance own = new Instance(id.key(), query.minSlice() + "-" + query.maxSlice());
+    List<String> resized =
+        journal.system().settings().config().getStringList(ReaderRegistry.RESIZED_SETTING);
+    Instance own =
+        new Instance(
+            id.key(), query.minSlice() + "-" + query.maxSlice(), resized.contains(id.name()));
     CompletionStage<?> previous = CompletableFuture.completedFuture(null);
     // If two conflicting instances start together, this order lets one of them win everywhere.
     for (int next = 0; next < query.journal().partitions(); next++) {

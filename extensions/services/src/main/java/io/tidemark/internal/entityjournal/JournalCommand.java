@@ -237,10 +237,8 @@ public sealed interface JournalCommand {
     } else if (this instanceof WithDeadline withDeadline) {
       withDeadline.command().write(out.writeVarlong(5).writeVarlong(withDeadline.deadlineMs()));
     } else if (this instanceof RegisterReader request) {
-      ReaderId.write(out.writeVarlong(3), request.reader())
-          .writeString(request.instance().key())
-          .writeString(request.instance().slices())
-          .writeVarlong(request.limit());
+      ReaderId.write(out.writeVarlong(3), request.reader());
+      Registration.Instance.write(out, request.instance()).writeVarlong(request.limit());
     } else if (this instanceof SetReaderStatus change) {
       out.writeVarlong(6).writeString(change.name()).writeString(change.status().name());
     } else if (this instanceof SetClosed change) {
@@ -280,10 +278,7 @@ public sealed interface JournalCommand {
                           it.readVarlong(), it.readVarlong(), it.readVarlong(), it.readBytes())));
       case 2 -> new Purge(in.readString(), in.readString(), in.readVarlong() != 0);
       case 3 ->
-          new RegisterReader(
-              ReaderId.read(in),
-              new Registration.Instance(in.readString(), in.readString()),
-              in.readVarlong());
+          new RegisterReader(ReaderId.read(in), Registration.Instance.read(in), in.readVarlong());
       case 4 -> new Recover(in.readString());
       case 6 -> new SetReaderStatus(in.readString(), Registration.Status.valueOf(in.readString()));
       case 7 -> new SetClosed(in.readVarlong() != 0);

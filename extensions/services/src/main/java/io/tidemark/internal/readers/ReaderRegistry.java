@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReaderRegistry {
   public static final String MAX_WAIT_SETTING = "tidemark.max-reader-wait";
+  public static final String RESIZED_SETTING = "tidemark.resized-projections";
 
-  /** The default of that setting, for tests and simulations. */
+  /** The default of the maximum wait, for tests and simulations. */
   public static final Duration DEFAULT_MAX_WAIT = Duration.ofDays(7);
 
   private static final int MAX_READERS = 1_000;
@@ -117,15 +118,26 @@ public final class ReaderRegistry {
       return "%s has read %s, so it would skip or repeat some of %s. Give it a new name"
           .formatted(id.name(), other.id().selection(), id.selection());
     }
-    // Another key with other slices is a change in the number of instances.
-    if (other.status() == Status.ACTIVE
-        && instance.slices().equals(other.instance().slices())
-        && !instance.key().equals(other.instance().key())) {
+    if (other.status() != Status.ACTIVE
+        || other.instances().isEmpty()
+        || instance.equals(Instance.NONE)) {
+      return other.refusal();
+    }
+    // Slices that have read the partition before need no declaration, so that a rollback works.
+    Instance known = other.findWithSlicesOf(instance);
+    if (known == null && !instance.isResized()) {
+      return ("%s has read the slices %s, so an instance for the slices %s would share that"
+              + " progress. Give each projection its own name. If you have changed the number of"
+              + " instances, add the projection's name to %s")
+          .formatted(
+              id.name(), other.instances().get(0).slices(), instance.slices(), RESIZED_SETTING);
+    }
+    if (known != null && !known.key().equals(instance.key())) {
       return ("%s already reads the same events with the key '%s', so the key '%s' would share its"
               + " progress. Give each projection its own name, and keep the keys of its instances")
-          .formatted(id.name(), other.instance().key(), instance.key());
+          .formatted(id.name(), known.key(), instance.key());
     }
-    return other.refusal();
+    return null;
   }
 
   private long countUnretired() {
@@ -139,16 +151,13 @@ public final class ReaderRegistry {
    */
   public long register(ReaderId id, Instance instance, long limit) {
     Registration old = latest.get(id);
-    Registration next;
     if (old == null || (old.limit() == Registration.UNTRACKED && !instance.equals(Instance.NONE))) {
       ReplicatedStateLog leaderLog = requireLog();
-      next =
+      old =
           new Registration(
-              id, instance, limit, leaderLog.nextOffset(), leaderLog.timestamp(), Status.ACTIVE);
-    } else {
-      Instance newest = instance.equals(Instance.NONE) ? old.instance() : instance;
-      next = old.withProgress(newest, Math.max(old.limit(), limit));
+              id, List.of(), limit, leaderLog.nextOffset(), leaderLog.timestamp(), Status.ACTIVE);
     }
+    Registration next = old.withProgress(instance, Math.max(old.limit(), limit));
     store(next);
     return next.limit();
   }

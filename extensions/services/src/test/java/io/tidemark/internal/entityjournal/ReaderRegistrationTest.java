@@ -19,7 +19,12 @@ class ReaderRegistrationTest {
   private final ReaderModel partition = new ReaderModel();
 
   private void register(IndexKey selection, String key, String slices) {
-    partition.run(new RegisterReader(selection.readerId(NAME), new Instance(key, slices), 0));
+    partition.run(
+        new RegisterReader(selection.readerId(NAME), new Instance(key, slices, false), 0));
+  }
+
+  private void resize(String key, String slices) {
+    partition.run(new RegisterReader(CARTS.readerId(NAME), new Instance(key, slices, true), 0));
   }
 
   private static IndexKey tag(String tag) {
@@ -44,13 +49,25 @@ class ReaderRegistrationTest {
   }
 
   @Test
-  void a_second_key_with_the_same_slices_is_refused_but_the_number_of_instances_may_change() {
+  void a_second_key_with_the_same_slices_is_refused() {
     register(CARTS, "mail", "0-1023");
 
     assertThatThrownBy(() -> register(CARTS, "sms", "0-1023"))
         .hasMessageContaining("with the key 'mail'");
-    register(CARTS, "mail-0", "0-511");
-    register(CARTS, "mail", "0-1023");
+  }
+
+  @Test
+  void new_slices_are_refused_unless_declared_but_a_rollback_needs_no_declaration() {
+    register(CARTS, "0", "0-1023");
+    assertThatThrownBy(() -> register(CARTS, "0", "0-511"))
+        .hasMessageContainingAll("0-1023", "0-511", "tidemark.resized-projections");
+
+    resize("0", "0-511");
+    partition.restart(/* fromCheckpoint= */ true);
+
+    register(CARTS, "0", "0-1023");
+    register(CARTS, "0", "0-511");
+    assertThatThrownBy(() -> register(CARTS, "0", "0-255")).hasMessageContaining("0-255");
   }
 
   @Test

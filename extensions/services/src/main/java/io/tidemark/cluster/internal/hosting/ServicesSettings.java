@@ -26,6 +26,7 @@ record ServicesSettings(GroupSettings groups) {
     SettingsReader reader = new SettingsReader(config);
     reader.getMillis(
         ReaderRegistry.MAX_WAIT_SETTING, Duration.ofSeconds(1), Duration.ofDays(36_500));
+    reader.getStringList(ReaderRegistry.RESIZED_SETTING, "a list of names of projections");
     long offsetsRetentionMs =
         reader.getMillis(
             "tidemark.groups.offsets-retention", Duration.ofMinutes(1), Duration.ofDays(36_500));
