@@ -296,4 +296,31 @@ class StoppedProjectionTest {
     response.complete(Done.done());
     eventually().until(projections::failures, it -> !it.contains("Stuck"));
   }
+
+  @Test
+  void a_flow_that_filters_out_its_last_event_catches_up_but_an_unfinished_flow_does_not() {
+    Notebook entity = Notebook.of(system, "Filtered|1", "", "").write("a");
+    CompletableFuture<Done> response = new CompletableFuture<>();
+    var flow = FlowWithContext.<EventEnvelope<String>, ProjectionContext>create();
+    projections.start(
+        TidemarkProjection.atLeastOnceFlow(
+            idOf("Unfinished"), eventsOf("Filtered"), flow.mapAsync(4, it -> response)));
+    projections.start(
+        TidemarkProjection.atLeastOnceFlow(
+            idOf("Filtered"),
+            eventsOf("Filtered"),
+            flow.filter(it -> !seen.add(it.event())).map(it -> Done.done())));
+
+    eventually()
+        .atMost(Duration.ofMinutes(3))
+        .pollInterval(Duration.ofSeconds(1))
+        .until(projections::failures, it -> it.contains("'Unfinished'"));
+
+    eventually()
+        .until(() -> projections.laggingProjections("Filtered|1"), List.of("Unfinished")::equals);
+    entity.write("b");
+    eventually().until(() -> seen, List.of("a", "b")::equals);
+    response.complete(Done.done());
+    eventually().until(projections::failures, it -> !it.contains("'Unfinished'"));
+  }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.projection.internal;
 
 import akka.Done;
+import akka.NotUsed;
 import akka.japi.Pair;
 import akka.projection.ProjectionContext;
 import akka.projection.internal.FlowHandlerStrategy;
@@ -10,6 +11,7 @@ import akka.projection.internal.SingleHandlerStrategy;
 import akka.projection.scaladsl.Handler;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.FlowWithContext;
+import akka.stream.javadsl.Source;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -24,6 +26,11 @@ import scala.util.Try;
  *
  * <p>Akka's {@code StatusObserver} shows neither. It does not say when an invocation begins or when
  * an envelope is skipped, so a handler that never completes would look like an idle handler.
+ *
+ * <p>Akka saves no offset for an envelope that a flow has filtered out, so the projection would lag
+ * and finally expire. Only the completion of a flow proves that it is no longer working on an
+ * envelope. If nothing has come out for a while, the attempt therefore <em>drains</em> the flow by
+ * completing its input, and then saves the offset of the last envelope.
  */
 final class HandlerMonitor<E> {
   private @Nullable E inProgress;
@@ -31,6 +38,13 @@ final class HandlerMonitor<E> {
   /** Whether the handler has begun its current work since the last check. */
   private boolean isWorkNew;
 
+  /** The last envelope that has entered the flow, unless it has come out. */
+  private @Nullable Pair<E, ProjectionContext> lastInFlow;
+
+  /** Whether an envelope was in the flow at the last check, and nothing has come out since. */
+  private boolean isFlowSilent;
+
+  private volatile boolean isDraining;
   private volatile boolean hasFailed;
 
   /** Returns a strategy for one attempt, which runs the same handler under observation. */
@@ -41,8 +55,12 @@ final class HandlerMonitor<E> {
           ((FlowHandlerStrategy<E>) strategy)
               .flowCtx()
               .<E, ProjectionContext, Done, ProjectionContext, Object>asJava();
-      return new FlowHandlerStrategy<>(
-          FlowWithContext.fromPairs(observeDemand().via(flow.asFlow())).asScala());
+      var observed =
+          observeDemand()
+              .via(flow.asFlow())
+              .map(this::recordOutput)
+              .concatLazy(Source.lazySource(this::resultOfDrain));
+      return new FlowHandlerStrategy<>(FlowWithContext.fromPairs(observed).asScala());
     }
     if (strategy instanceof GroupedHandlerStrategy<?>) {
       var grouped = (GroupedHandlerStrategy<E>) strategy;
@@ -99,8 +117,42 @@ final class HandlerMonitor<E> {
         .mapConcat(
             envelopeOrMarker -> {
               setInProgress(envelopeOrMarker.map(Pair::first).orElse(null));
+              envelopeOrMarker.ifPresent(this::recordInput);
               return envelopeOrMarker.stream().toList();
             });
+  }
+
+  private synchronized void recordInput(Pair<E, ProjectionContext> input) {
+    lastInFlow = input;
+  }
+
+  private synchronized Pair<Done, ProjectionContext> recordOutput(
+      Pair<Done, ProjectionContext> output) {
+    isFlowSilent = false;
+    if (lastInFlow != null && lastInFlow.second().equals(output.second())) {
+      lastInFlow = null;
+    }
+    return output;
+  }
+
+  /** Returns a result for the last envelope if the drained flow has filtered it out. */
+  private synchronized Source<Pair<Done, ProjectionContext>, NotUsed> resultOfDrain() {
+    return isDraining && lastInFlow != null
+        ? Source.single(Pair.create(Done.done(), lastInFlow.second()))
+        : Source.empty();
+  }
+
+  /**
+   * Returns whether the flow must be drained, because it has emitted nothing since the last call.
+   */
+  synchronized boolean checkForSilentFlow() {
+    isDraining |= isFlowSilent && inProgress == null;
+    isFlowSilent = lastInFlow != null;
+    return isDraining;
+  }
+
+  boolean isDraining() {
+    return isDraining;
   }
 
   /** Returns whether the handler's most recently completed invocation has failed. */
@@ -110,6 +162,9 @@ final class HandlerMonitor<E> {
 
   /** Returns the envelope on which the handler has been working since the previous call, if any. */
   synchronized Optional<E> checkForStall() {
+    if (isDraining && lastInFlow != null) {
+      return Optional.of(lastInFlow.first());
+    }
     Optional<E> stalled = Optional.ofNullable(isWorkNew ? null : inProgress);
     isWorkNew = false;
     return stalled;

@@ -56,6 +56,18 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
     writer.backgroundFailure().thenAccept(failure -> killSwitch().abort(failure));
   }
 
+  /** Reports a stuck handler, and drains a flow that may have filtered its last envelope out. */
+  void checkHandler(FailureReporter<E> reporter) {
+    monitor.checkForStall().ifPresent(reporter::reportStall);
+    if (monitor.checkForSilentFlow()) {
+      killSwitch().shutdown();
+    }
+  }
+
+  boolean isDraining() {
+    return monitor.isDraining();
+  }
+
   /** Completes the stream after the elements in progress, and ends the handler's retries. */
   void stop() {
     killSwitch().shutdown();

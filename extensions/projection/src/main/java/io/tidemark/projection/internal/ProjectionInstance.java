@@ -81,9 +81,21 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
             .restartBackoff()
             .orElseGet(() -> ProjectionSettings.apply(system).restartBackoff());
     ForeignStages.detach(
-        RestartSource.onFailuresWithBackoff(backoff, this::attemptUnlessStopped)
+        RestartSource.onFailuresWithBackoff(backoff, this::attemptsUntilFailure)
             .via(restartKillSwitch.flow())
             .run(system));
+  }
+
+  /** Runs an attempt, and a further one without a backoff whenever a flow has been drained. */
+  private Source<Done, ?> attemptsUntilFailure() {
+    return Source.single(true)
+        .concat(Source.repeat(false))
+        .takeWhile(isFirst -> isFirst || wasDrained())
+        .flatMapConcat(isFirst -> attemptUnlessStopped());
+  }
+
+  private synchronized boolean wasDrained() {
+    return !isStopped && attempt != null && attempt.isDraining();
   }
 
   private synchronized Source<Done, ?> attemptUnlessStopped() {
@@ -103,10 +115,11 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
   synchronized akka.stream.scaladsl.Source<Done, Future<Done>> newAttempt() {
     OffsetWriter writer = new OffsetWriter(offsets);
     HandlerMonitor<E> monitor = new HandlerMonitor<>();
-    attempt = new ProjectionAttempt<>(system, projection, offsets, writer, monitor, reporter);
+    var started = new ProjectionAttempt<>(system, projection, offsets, writer, monitor, reporter);
+    attempt = started;
     akka.stream.scaladsl.Source<Done, Future<Done>> stream;
     try {
-      stream = attempt.mappedSource();
+      stream = started.mappedSource();
     } catch (RuntimeException failure) {
       // The application's handler factory has thrown, which Akka would not report or retry.
       reporter.failed(projection.projectionId(), failure);
@@ -118,7 +131,7 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
     attemptEnded = ended;
     return stream.mapMaterializedValue(
         termination -> {
-          Runnable check = () -> monitor.checkForStall().ifPresent(reporter::reportStall);
+          Runnable check = () -> started.checkHandler(reporter);
           Cancellable stallChecks =
               system
                   .scheduler()
