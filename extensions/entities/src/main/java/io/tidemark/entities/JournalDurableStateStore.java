@@ -18,6 +18,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.DurableStateOperations;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
+import io.tidemark.entities.internal.projection.QueryObserver;
 import io.tidemark.entities.internal.query.LatestRevisionLoader;
 import io.tidemark.entities.internal.query.PersistenceIdSources;
 import io.tidemark.entities.internal.reader.QueryMode;
@@ -128,16 +129,27 @@ final class JournalDurableStateStore
    */
   private Source<DurableStateChange<Object>, NotUsed> queryChanges(
       ScanFilter filter, Offset startOffset, QueryMode mode, Predicate<State> matches) {
-    return new OffsetQuery(stores, filter, startOffset, mode)
-        .source(
-            () -> {
-              LatestRevisionLoader revisionLoader = new LatestRevisionLoader(stores, mode);
-              return scanResult ->
-                  revisionLoader
-                      .stateToEmit(scanResult)
-                      .thenApply(
-                          it -> toChangeFactories(scanResult.requireRecord(), it.filter(matches)));
-            });
+    OffsetQuery query = new OffsetQuery(stores, filter, startOffset, mode);
+    Source<DurableStateChange<Object>, NotUsed> plain =
+        query.source(() -> converter(mode, /* feedsProjection= */ false, matches));
+    if (mode != QueryMode.CURRENT) {
+      return plain;
+    }
+    return Source.<DurableStateChange<Object>, NotUsed>fromMaterializer(
+            (materializer, attributes) ->
+                attributes.getAttribute(QueryObserver.class).isEmpty()
+                    ? plain
+                    : query.source(() -> converter(mode, /* feedsProjection= */ true, matches)))
+        .mapMaterializedValue(started -> NotUsed.getInstance());
+  }
+
+  private OffsetQuery.RecordConverter<DurableStateChange<Object>> converter(
+      QueryMode mode, boolean feedsProjection, Predicate<State> matches) {
+    LatestRevisionLoader revisionLoader = new LatestRevisionLoader(stores, mode, feedsProjection);
+    return scanResult ->
+        revisionLoader
+            .stateToEmit(scanResult)
+            .thenApply(it -> toChangeFactories(scanResult.requireRecord(), it.filter(matches)));
   }
 
   /**

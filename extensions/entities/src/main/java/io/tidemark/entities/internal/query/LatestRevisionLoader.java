@@ -24,6 +24,10 @@ import java.util.concurrent.CompletionStage;
  * query waits until it reaches the record, because a revision that it emitted at an earlier offset
  * would be repeated after a restart from that offset. It then emits the revision even if that has
  * been superseded in turn, or a state that changes constantly would never be emitted.
+ *
+ * <p>A projection resumes a current query from its offset, so it would receive a revision that was
+ * loaded ahead twice. It therefore receives the superseded revisions, and the latest in its next
+ * run.
  */
 public final class LatestRevisionLoader {
   /** A revision that was loaded ahead of the scan, and an upper bound for its log offset. */
@@ -32,10 +36,12 @@ public final class LatestRevisionLoader {
   private final JournalStores stores;
   private final SharedJournalReader reader;
   private final boolean isLive;
+  private final boolean emitsSuperseded;
   private final Map<StreamId, LoadedRevision> loadedAhead = new HashMap<>();
 
-  public LatestRevisionLoader(JournalStores stores, QueryMode mode) {
+  public LatestRevisionLoader(JournalStores stores, QueryMode mode, boolean feedsProjection) {
     this.isLive = mode != QueryMode.CURRENT;
+    this.emitsSuperseded = feedsProjection && !isLive;
     this.stores = stores;
     this.reader = SharedJournalReader.of(stores);
   }
@@ -45,7 +51,8 @@ public final class LatestRevisionLoader {
     ScannedRecord record = scanResult.requireRecord();
     long revision = record.link().sequenceNr();
     LoadedRevision loaded = loadedAhead.remove(record.id());
-    boolean isAwaited = isLive && loaded != null && revision >= loaded.revision();
+    boolean isAwaited =
+        emitsSuperseded || (isLive && loaded != null && revision >= loaded.revision());
     if (loaded != null
         && !isAwaited
         && !record.isPurge()
@@ -92,7 +99,9 @@ public final class LatestRevisionLoader {
                                   loadedAhead.put(
                                       id, new LoadedRevision(latest.revision(), head.offset())));
                           // The superseding write may be uncommitted, and may never succeed.
-                          return state.filter(it -> !isLive || it.revision() == scannedRevision);
+                          return state.filter(
+                              it ->
+                                  !(isLive || emitsSuperseded) || it.revision() == scannedRevision);
                         }));
   }
 }
