@@ -82,7 +82,7 @@ class MigratedProjectionTest {
   }
 
   private static Tagged event(String name) {
-    return new Tagged(name, Set.of("carts"));
+    return new Tagged(name, Set.of("carts", "sales"));
   }
 
   @Test
@@ -109,5 +109,13 @@ class MigratedProjectionTest {
     projections.awaitManageable(ProjectionId.of("by-tag", "carts"));
     result(ProjectionManagement.get(system).clearOffset(ProjectionId.of("by-tag", "carts")));
     stopAfter("tag early", "tag late", "tag new");
+
+    // The listed projection had not read this tag before the migration.
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+            ProjectionId.of("by-tag", "sales"),
+            EventSourcedProvider.<String>eventsByTag(system, NEW.query(), "sales"),
+            () -> handler(it -> seen.add(it.event()))));
+    stopAfter("early", "late", "new");
   }
 }

@@ -5,6 +5,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.internal.dispatch.FailureCauses;
+import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
@@ -259,7 +260,9 @@ public final class MigrationRunner {
     }
     Set<String> names = new HashSet<>(plan.requirements().projections());
     Map<ProjectionRecordId, ProjectionRecord> portable = new HashMap<>();
+    Map<String, Set<IndexKey>> selections = Map.of();
     if (source instanceof TidemarkJournal replicatedSource) {
+      selections = replicatedSource.projectionOffsets().selections();
       // These projections have offsets for the source, which would make them reject the target.
       names.addAll(allNames);
       portable.putAll(replicatedSource.projectionOffsets().portableRecords());
@@ -267,7 +270,9 @@ public final class MigrationRunner {
       portable.putAll(tables.portableProjectionRecords());
     }
     names.removeIf(name -> name.startsWith(OutboxOffsets.NAME_PREFIX));
-    replicated.projectionOffsets().carryOver(names, plan.requirements().projections(), portable);
+    replicated
+        .projectionOffsets()
+        .carryOver(names, plan.requirements().projections(), selections, portable);
   }
 
   /**

@@ -1,6 +1,8 @@
 package io.tidemark.projection.internal;
 
 import akka.persistence.query.Offset;
+import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
@@ -70,9 +72,16 @@ final class QueryStart {
     if (record.phase() != Phase.RESET
         && migratedProgress.source() instanceof Query migratedQuery
         && migratedQuery.journal().equals(query.journal())) {
+      // The read model lacks the migrated events of a tag or entity type that it had not read.
+      List<IndexKey> selections = migratedProgress.migratedSelections();
+      boolean hadRead = selections.isEmpty() || selections.contains(query.selection());
       List<Position> migratedPositions =
           query.partitions().stream()
-              .map(it -> migratedProgress.positionIn(it).orElseThrow())
+              .map(
+                  it ->
+                      hadRead
+                          ? migratedProgress.positionIn(it).orElseThrow()
+                          : new Position(it, LogPosition.START, 0))
               .toList();
       return CompletableFuture.completedFuture(
           current.withProgress(Phase.SAVED, migratedPositions, List.of()));

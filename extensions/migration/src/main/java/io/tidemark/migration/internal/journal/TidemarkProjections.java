@@ -19,6 +19,7 @@ import io.tidemark.internal.entityjournal.projection.StoredProjection;
 import io.tidemark.internal.protocol.OperationKind;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -42,16 +43,29 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
    */
   Map<String, Boolean> checkCaughtUp(Predicate<String> isCopied) {
     ProjectionBacklog backlog = new ProjectionBacklog(journal);
-    List<StoredProjection> projections = new ArrayList<>(readRecordsIfNotDefault());
-    projections.addAll(await(ProjectionOffsets.get(system).list()));
     Map<String, Boolean> result = new TreeMap<>();
-    for (StoredProjection projection : projections) {
-      if (backlog.isSourceOf(projection)) {
-        boolean isBehind = await(backlog.isBehind(projection, isCopied));
-        result.merge(projection.id().name(), !isBehind, Boolean::logicalAnd);
-      }
+    for (StoredProjection projection : readTrackedRecords()) {
+      boolean isBehind = await(backlog.isBehind(projection, isCopied));
+      result.merge(projection.id().name(), !isBehind, Boolean::logicalAnd);
     }
     return result;
+  }
+
+  /** Returns, by name, the tags or entity types that each projection has read in this journal. */
+  public Map<String, Set<IndexKey>> selections() {
+    Map<String, Set<IndexKey>> selections = new HashMap<>();
+    for (StoredProjection projection : readTrackedRecords()) {
+      selections
+          .computeIfAbsent(projection.id().name(), name -> new HashSet<>())
+          .add(projection.trackedQuery().orElseThrow().selection());
+    }
+    return selections;
+  }
+
+  private List<StoredProjection> readTrackedRecords() {
+    List<StoredProjection> projections = new ArrayList<>(readRecordsIfNotDefault());
+    projections.addAll(await(ProjectionOffsets.get(system).list()));
+    return projections.stream().filter(new ProjectionBacklog(journal)::isSourceOf).toList();
   }
 
   /**
@@ -86,12 +100,14 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
    *
    * @param names the projections for which to store where they begin
    * @param keepingReadModel those that begin after the copied events. The others begin before them
+   * @param selections what each projection had read, if the source says so
    * @param portable records that do not depend on the journal. They do not replace an offset that a
    *     projection has already stored in Tidemark
    */
   public void carryOver(
       Set<String> names,
       Set<String> keepingReadModel,
+      Map<String, Set<IndexKey>> selections,
       Map<ProjectionRecordId, ProjectionRecord> portable) {
     Query allEvents =
         new Query(journal.journal(), IndexKey.all(StreamId.Kind.EVENTS), 0, StreamId.SLICES - 1);
@@ -105,7 +121,12 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
       records.put(
           new ProjectionRecordId.Migrated(name),
           new ProjectionRecord(
-              allEvents, Phase.SAVED, /* isPaused= */ false, positions, List.of()));
+              allEvents,
+              Phase.SAVED,
+              /* isPaused= */ false,
+              positions,
+              List.of(),
+              List.copyOf(selections.getOrDefault(name, Set.of()))));
     }
     if (records.isEmpty()) {
       return;

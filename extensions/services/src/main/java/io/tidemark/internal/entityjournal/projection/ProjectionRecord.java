@@ -1,5 +1,6 @@
 package io.tidemark.internal.entityjournal.projection;
 
+import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
@@ -15,17 +16,26 @@ import java.util.Optional;
  *     is in Tidemark. A partition without a position is unprocessed from its beginning
  * @param offset the offset as Akka Projections serialize it. It is empty if the positions of a
  *     query say everything, and has several entries for a {@code MergeableOffset}
+ * @param migratedSelections the tags or entity types to which the positions of a {@link
+ *     ProjectionRecordId.Migrated} record apply. It is empty if the source of the migration does
+ *     not say what the projection had read, and in all other records
  */
 public record ProjectionRecord(
     ProjectionSource source,
     Phase phase,
     boolean isPaused,
     List<Position> positions,
-    List<SerializedOffset> offset) {
+    List<SerializedOffset> offset,
+    List<IndexKey> migratedSelections) {
 
   public static final ProjectionRecord NEW =
       new ProjectionRecord(
-          ProjectionSource.UNKNOWN, Phase.NEW, /* isPaused= */ false, List.of(), List.of());
+          ProjectionSource.UNKNOWN,
+          Phase.NEW,
+          /* isPaused= */ false,
+          List.of(),
+          List.of(),
+          List.of());
 
   private static final int VERSION = 1;
 
@@ -65,16 +75,17 @@ public record ProjectionRecord(
   public record SerializedOffset(String key, String manifest, String value) {}
 
   public ProjectionRecord withSource(ProjectionSource newSource) {
-    return new ProjectionRecord(newSource, phase, isPaused, positions, offset);
+    return new ProjectionRecord(newSource, phase, isPaused, positions, offset, migratedSelections);
   }
 
   public ProjectionRecord withPaused(boolean paused) {
-    return new ProjectionRecord(source, phase, paused, positions, offset);
+    return new ProjectionRecord(source, phase, paused, positions, offset, migratedSelections);
   }
 
   public ProjectionRecord withProgress(
       Phase newPhase, List<Position> newPositions, List<SerializedOffset> newOffset) {
-    return new ProjectionRecord(source, newPhase, isPaused, newPositions, newOffset);
+    return new ProjectionRecord(
+        source, newPhase, isPaused, newPositions, newOffset, migratedSelections);
   }
 
   public Optional<Position> positionIn(int partition) {
@@ -106,7 +117,7 @@ public record ProjectionRecord(
                 .writeString(entry.key())
                 .writeString(entry.manifest())
                 .writeString(entry.value()));
-    return out.toBuffer();
+    return out.writeList(migratedSelections, IndexKey::write).toBuffer();
   }
 
   private static void writePosition(FieldWriter out, Position position) {
@@ -128,7 +139,8 @@ public record ProjectionRecord(
         in.readList(ProjectionRecord::readPosition),
         in.readList(
             entry ->
-                new SerializedOffset(entry.readString(), entry.readString(), entry.readString())));
+                new SerializedOffset(entry.readString(), entry.readString(), entry.readString())),
+        in.readList(IndexKey::read));
   }
 
   private static Position readPosition(FieldReader in) {
