@@ -284,17 +284,36 @@ class StoppedProjectionTest {
     projections.start(
         TidemarkProjection.atLeastOnceFlow(
             idOf("Flow"), eventsOf("Stuck"), flow.mapAsync(1, it -> response)));
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+            idOf("Start"),
+            eventsOf("Unwritten"),
+            () ->
+                new Handler<EventEnvelope<String>>() {
+                  @Override
+                  public CompletionStage<Done> start() {
+                    return response;
+                  }
+
+                  @Override
+                  public CompletionStage<Done> process(EventEnvelope<String> envelope) {
+                    return DONE;
+                  }
+                }));
 
     eventually()
         .atMost(Duration.ofMinutes(2))
         .untilAsserted(
-            () -> assertThat(projections.failures()).contains("'Single'", "'Group'", "'Flow'"));
+            () ->
+                assertThat(projections.failures())
+                    .contains("'Single'", "'Group'", "'Flow'", "its start()"));
     assertThat(projections.failures())
         .contains(
             "has not completed event 1 of Stuck|1", "the group that begins with event 1 of Stuck|1")
         .doesNotContain("Idle", "Filtering");
     response.complete(Done.done());
-    eventually().until(projections::failures, it -> !it.contains("Stuck"));
+    eventually()
+        .until(projections::failures, it -> !it.contains("Stuck") && !it.contains("start()"));
   }
 
   @Test

@@ -31,6 +31,7 @@ import org.slf4j.Logger;
 final class FailureReporter<E> extends StatusObserver<E> {
   private static final Logger LOG = EscapingLogger.of(FailureReporter.class);
   private static final int MAX_TRACKED_ENVELOPES = 1_000;
+  private static final String STALLED_START = stallReason("its start()");
 
   private final StatusObserver<E> observer;
   private final BackgroundFailures failures;
@@ -76,9 +77,26 @@ final class FailureReporter<E> extends StatusObserver<E> {
   /** Reports that the handler has exceeded its time limit. Its next success clears the report. */
   synchronized void reportStall(E envelope) {
     E oldest = envelopesInFlow.isEmpty() ? envelope : envelopesInFlow.get(0);
-    String reason =
-        "the handler has not completed %s for more than %s s, and all later events wait for it"
-            .formatted(describeInput(oldest), HANDLER_TIME_LIMIT.toSeconds());
+    warnOfStall(stallReason(describeInput(oldest)));
+  }
+
+  synchronized void reportStalledStart() {
+    warnOfStall(STALLED_START);
+  }
+
+  /** Withdraws that report, because there may be no event whose success would clear it. */
+  synchronized void clearStalledStart() {
+    if (STALLED_START.equals(reportedReason)) {
+      clearFailure();
+    }
+  }
+
+  private static String stallReason(String work) {
+    return "the handler has not completed %s for more than %s s, and all later events wait for it"
+        .formatted(work, HANDLER_TIME_LIMIT.toSeconds());
+  }
+
+  private void warnOfStall(String reason) {
     if (!reason.equals(reportedReason)) {
       LOG.warn("{} is stalled: {}. Give the handler's requests a timeout", instanceName, reason);
     }

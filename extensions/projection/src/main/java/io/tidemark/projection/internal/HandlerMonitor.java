@@ -33,6 +33,7 @@ import scala.util.Try;
  * completing its input, and then saves the offset of the last envelope.
  */
 final class HandlerMonitor<E> {
+  private final FailureReporter<E> reporter;
   private @Nullable E inProgress;
 
   /** Whether the handler has begun its current work since the last check. */
@@ -44,8 +45,13 @@ final class HandlerMonitor<E> {
   /** Whether an envelope was in the flow at the last check, and nothing has come out since. */
   private boolean isFlowSilent;
 
-  private volatile boolean isDraining;
+  private boolean isStarting;
+  private boolean isDraining;
   private volatile boolean hasFailed;
+
+  HandlerMonitor(FailureReporter<E> reporter) {
+    this.reporter = reporter;
+  }
 
   /** Returns a strategy for one attempt, which runs the same handler under observation. */
   @SuppressWarnings("unchecked")
@@ -89,7 +95,15 @@ final class HandlerMonitor<E> {
 
       @Override
       public Future<Done> start() {
-        return handler.start();
+        setStarting(true);
+        return handler
+            .start()
+            .transform(
+                result -> {
+                  setStarting(false);
+                  return result;
+                },
+                ExecutionContext.parasitic$.MODULE$);
       }
 
       @Override
@@ -151,7 +165,7 @@ final class HandlerMonitor<E> {
     return isDraining;
   }
 
-  boolean isDraining() {
+  synchronized boolean isDraining() {
     return isDraining;
   }
 
@@ -160,14 +174,24 @@ final class HandlerMonitor<E> {
     return hasFailed;
   }
 
-  /** Returns the envelope on which the handler has been working since the previous call, if any. */
-  synchronized Optional<E> checkForStall() {
+  /** Reports the handler if it has been starting, or at one envelope, since the previous call. */
+  synchronized void checkForStall() {
     if (isDraining && lastInFlow != null) {
-      return Optional.of(lastInFlow.first());
+      reporter.reportStall(lastInFlow.first());
+    } else if (!isWorkNew && inProgress != null) {
+      reporter.reportStall(inProgress);
+    } else if (!isWorkNew && isStarting) {
+      reporter.reportStalledStart();
     }
-    Optional<E> stalled = Optional.ofNullable(isWorkNew ? null : inProgress);
     isWorkNew = false;
-    return stalled;
+  }
+
+  private synchronized void setStarting(boolean starting) {
+    isStarting = starting;
+    isWorkNew = true;
+    if (!starting) {
+      reporter.clearStalledStart();
+    }
   }
 
   private synchronized void setInProgress(@Nullable E envelope) {

@@ -57,8 +57,8 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
   }
 
   /** Reports a stuck handler, and drains a flow that may have filtered its last envelope out. */
-  void checkHandler(FailureReporter<E> reporter) {
-    monitor.checkForStall().ifPresent(reporter::reportStall);
+  void checkHandler() {
+    monitor.checkForStall();
     if (monitor.checkForSilentFlow()) {
       killSwitch().shutdown();
     }

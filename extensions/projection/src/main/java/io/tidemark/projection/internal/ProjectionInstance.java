@@ -114,7 +114,7 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
   /** Returns the stream of one attempt, which must be materialized once. */
   synchronized akka.stream.scaladsl.Source<Done, Future<Done>> newAttempt() {
     OffsetWriter writer = new OffsetWriter(offsets);
-    HandlerMonitor<E> monitor = new HandlerMonitor<>();
+    HandlerMonitor<E> monitor = new HandlerMonitor<>(reporter);
     var started = new ProjectionAttempt<>(system, projection, offsets, writer, monitor, reporter);
     attempt = started;
     akka.stream.scaladsl.Source<Done, Future<Done>> stream;
@@ -131,7 +131,7 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
     attemptEnded = ended;
     return stream.mapMaterializedValue(
         termination -> {
-          Runnable check = () -> started.checkHandler(reporter);
+          Runnable check = started::checkHandler;
           Cancellable stallChecks =
               system
                   .scheduler()
