@@ -1,6 +1,7 @@
 package io.tidemark.projection.internal;
 
 import akka.Done;
+import akka.NotUsed;
 import akka.japi.Pair;
 import akka.projection.ProjectionContext;
 import akka.projection.internal.FlowHandlerStrategy;
@@ -10,6 +11,7 @@ import akka.projection.internal.SingleHandlerStrategy;
 import akka.projection.scaladsl.Handler;
 import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.FlowWithContext;
+import akka.stream.javadsl.Source;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -24,14 +26,32 @@ import scala.util.Try;
  *
  * <p>Akka's {@code StatusObserver} shows neither. It does not say when an invocation begins or when
  * an envelope is skipped, so a handler that never completes would look like an idle handler.
+ *
+ * <p>Akka saves no offset for an envelope that a flow has filtered out, so the projection would lag
+ * and finally expire. Only the completion of a flow proves that it is no longer working on an
+ * envelope. If nothing has come out for a while, the attempt therefore <em>drains</em> the flow by
+ * completing its input, and then saves the offset of the last envelope.
  */
 final class HandlerMonitor<E> {
+  private final FailureReporter<E> reporter;
   private @Nullable E inProgress;
 
   /** Whether the handler has begun its current work since the last check. */
   private boolean isWorkNew;
 
+  /** The last envelope that has entered the flow, unless it has come out. */
+  private @Nullable Pair<E, ProjectionContext> lastInFlow;
+
+  /** Whether an envelope was in the flow at the last check, and nothing has come out since. */
+  private boolean isFlowSilent;
+
+  private boolean isStarting;
+  private boolean isDraining;
   private volatile boolean hasFailed;
+
+  HandlerMonitor(FailureReporter<E> reporter) {
+    this.reporter = reporter;
+  }
 
   /** Returns a strategy for one attempt, which runs the same handler under observation. */
   @SuppressWarnings("unchecked")
@@ -41,8 +61,12 @@ final class HandlerMonitor<E> {
           ((FlowHandlerStrategy<E>) strategy)
               .flowCtx()
               .<E, ProjectionContext, Done, ProjectionContext, Object>asJava();
-      return new FlowHandlerStrategy<>(
-          FlowWithContext.fromPairs(observeDemand().via(flow.asFlow())).asScala());
+      var observed =
+          observeDemand()
+              .via(flow.asFlow())
+              .map(this::recordOutput)
+              .concatLazy(Source.lazySource(this::resultOfDrain));
+      return new FlowHandlerStrategy<>(FlowWithContext.fromPairs(observed).asScala());
     }
     if (strategy instanceof GroupedHandlerStrategy<?>) {
       var grouped = (GroupedHandlerStrategy<E>) strategy;
@@ -71,7 +95,15 @@ final class HandlerMonitor<E> {
 
       @Override
       public Future<Done> start() {
-        return handler.start();
+        setStarting(true);
+        return handler
+            .start()
+            .transform(
+                result -> {
+                  setStarting(false);
+                  return result;
+                },
+                ExecutionContext.parasitic$.MODULE$);
       }
 
       @Override
@@ -99,8 +131,42 @@ final class HandlerMonitor<E> {
         .mapConcat(
             envelopeOrMarker -> {
               setInProgress(envelopeOrMarker.map(Pair::first).orElse(null));
+              envelopeOrMarker.ifPresent(this::recordInput);
               return envelopeOrMarker.stream().toList();
             });
+  }
+
+  private synchronized void recordInput(Pair<E, ProjectionContext> input) {
+    lastInFlow = input;
+  }
+
+  private synchronized Pair<Done, ProjectionContext> recordOutput(
+      Pair<Done, ProjectionContext> output) {
+    isFlowSilent = false;
+    if (lastInFlow != null && lastInFlow.second().equals(output.second())) {
+      lastInFlow = null;
+    }
+    return output;
+  }
+
+  /** Returns a result for the last envelope if the drained flow has filtered it out. */
+  private synchronized Source<Pair<Done, ProjectionContext>, NotUsed> resultOfDrain() {
+    return isDraining && lastInFlow != null
+        ? Source.single(Pair.create(Done.done(), lastInFlow.second()))
+        : Source.empty();
+  }
+
+  /**
+   * Returns whether the flow must be drained, because it has emitted nothing since the last call.
+   */
+  synchronized boolean checkForSilentFlow() {
+    isDraining |= isFlowSilent && inProgress == null;
+    isFlowSilent = lastInFlow != null;
+    return isDraining;
+  }
+
+  synchronized boolean isDraining() {
+    return isDraining;
   }
 
   /** Returns whether the handler's most recently completed invocation has failed. */
@@ -108,11 +174,24 @@ final class HandlerMonitor<E> {
     return hasFailed;
   }
 
-  /** Returns the envelope on which the handler has been working since the previous call, if any. */
-  synchronized Optional<E> checkForStall() {
-    Optional<E> stalled = Optional.ofNullable(isWorkNew ? null : inProgress);
+  /** Reports the handler if it has been starting, or at one envelope, since the previous call. */
+  synchronized void checkForStall() {
+    if (isDraining && lastInFlow != null) {
+      reporter.reportStall(lastInFlow.first());
+    } else if (!isWorkNew && inProgress != null) {
+      reporter.reportStall(inProgress);
+    } else if (!isWorkNew && isStarting) {
+      reporter.reportStalledStart();
+    }
     isWorkNew = false;
-    return stalled;
+  }
+
+  private synchronized void setStarting(boolean starting) {
+    isStarting = starting;
+    isWorkNew = true;
+    if (!starting) {
+      reporter.clearStalledStart();
+    }
   }
 
   private synchronized void setInProgress(@Nullable E envelope) {
