@@ -27,6 +27,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
@@ -117,7 +118,9 @@ public final class EventHandlerRunner<E, R> {
             () ->
                 reader.read(
                     filter,
-                    Map.of(partition, new QueryStartPosition(position.get(), 0)),
+                    Map.of(
+                        partition,
+                        new QueryStartPosition(Objects.requireNonNull(position.get()), 0)),
                     QueryMode.LIVE_WITH_PROGRESS,
                     () -> scanResult -> handleScanResult(retrier, scanResult)))
         .map(
