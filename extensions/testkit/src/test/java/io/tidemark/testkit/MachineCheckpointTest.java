@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.tidemark.machines.Command;
+import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -89,19 +92,27 @@ class MachineCheckpointTest {
   }
 
   @Test
-  void a_graceful_restart_replays_no_event_unless_the_event_classes_have_changed() {
+  void a_graceful_restart_replays_only_a_sample_unless_the_event_classes_have_changed() {
+    int counterCount = 500;
+    // The release check replays each of its 100 sampled state machines twice.
+    int sampledEvents = 200;
     try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
       add(kit, counter, "first");
+      MachineSet<Object, Integer> counters = Machines.get(kit.node(1)).init(counter);
+      IntStream.range(0, counterCount)
+          .mapToObj(id -> counters.refFor("page-" + id).ask(new Add()).toCompletableFuture())
+          .toList()
+          .forEach(CompletableFuture::join);
 
       restart(kit);
       assertThat(add(kit, counter, "first")).isEqualTo(1);
-      assertThat(appliedEvents).hasValue(0);
+      assertThat(appliedEvents).hasValueLessThanOrEqualTo(sampledEvents);
       assertThat(add(kit, counter, "second")).isEqualTo(2);
 
       restart(kit);
       assertThat(add(kit, counter.onEvent(Doubled.class, (count, it) -> 2 * count), "first"))
           .isEqualTo(1);
-      assertThat(appliedEvents).hasValue(2);
+      assertThat(appliedEvents).hasValueGreaterThan(counterCount);
     }
   }
 }
