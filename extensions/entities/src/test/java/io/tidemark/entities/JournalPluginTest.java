@@ -177,9 +177,12 @@ class JournalPluginTest {
         List.of(2L),
         all(tenantQueries().currentEventsByPersistenceId("both", 0, 9).map(it -> it.event())));
     assertEquals(0, result(states("tenant").getObject("both")).revision());
+    assertEquals(List.of("A", "v2:1a", "v2:1b"), Notebook.of("both").recovered());
+
+    // A purge is the exception, because an entity may have its snapshots in another journal.
     result(ReplicatedJournal.get(system, "tenant.journal").purge("both"));
     assertEquals(List.of(), tenant("both").recovered());
-    assertEquals(List.of("A", "v2:1a", "v2:1b"), Notebook.of("both").recovered());
+    assertEquals(List.of(), Notebook.of("both").recovered());
   }
 
   @Test
