@@ -144,9 +144,11 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
               result -> {
                 stallChecks.cancel();
                 writer.close();
-                return result.isFailure()
+                boolean hasFailed =
+                    result.isFailure()
                         && !(result.failed().get()
-                            instanceof RunningProjection.AbortProjectionException$)
+                            instanceof RunningProjection.AbortProjectionException$);
+                return hasFailed
                     ? ended.completeExceptionally(result.failed().get())
                     : ended.complete(Done.done());
               },
