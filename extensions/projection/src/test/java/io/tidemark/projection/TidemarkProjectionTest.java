@@ -87,7 +87,9 @@ class TidemarkProjectionTest {
           .withSettings(
               """
               include required(classpath("tidemark-journal.conf"))
-              tidemark.resized-projections = [Resized, Rolling, Deposedold, Deposedsame, Merged, Grown]
+              tidemark.resized-projections = [
+                Resized, Rolling, Deposedold, Deposedsame, Merged, Grown, Cleared
+              ]
               tidemark.entities.journal {
                 event-adapters.dropping = "io.tidemark.projection.TidemarkProjectionTest$Dropping"
                 event-adapter-bindings."java.lang.Long" = dropping
