@@ -7,7 +7,11 @@ import io.tidemark.internal.settings.SettingsCheck;
 import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
 
-/** The settings of a node's {@link Services}. */
+/**
+ * The settings of a node's {@link Services}, such as the retention of consumer groups' offsets.
+ * Reading them also validates the settings for outboxes and projections, so that a wrong value
+ * fails the node's start.
+ */
 record ServicesSettings(GroupSettings groups) {
   /** Reports a wrong setting before the node has started anything. */
   static final class Check implements SettingsCheck {

@@ -146,9 +146,7 @@ public record EntityStream(JournalPartitions partitions, StreamId id, long asOfO
             });
   }
 
-  /**
-   * Erases the entity. The result is false if the entity has written more than the command expects.
-   */
+  /** Erases the entity. */
   CompletionStage<Void> purge(JournalCommand.Purge purge) {
     return withEntityInErrors(partitions.runCommand(partition(), purge)).thenApply(result -> null);
   }
