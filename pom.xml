@@ -99,6 +99,7 @@
     <zstd.version>1.6.0-1</zstd.version>
     <lz4.version>1.15.0</lz4.version>
     <snappy.version>1.1.10.12</snappy.version>
+    <aircompressor.version>2.0.3</aircompressor.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <kafka.version>3.9.2</kafka.version>
@@ -441,6 +442,12 @@
         <version>${lz4.version}</version>
       </dependency>
       <dependency>
+        <groupId>io.airlift</groupId>
+        <artifactId>aircompressor</artifactId>
+        <version>${aircompressor.version}</version>
+      </dependency>
+      <dependency>
+        <!-- For Kafka's client in the tests. -->
         <groupId>org.xerial.snappy</groupId>
         <artifactId>snappy-java</artifactId>
         <version>${snappy.version}</version>

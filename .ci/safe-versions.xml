@@ -15,6 +15,7 @@
         <exclude>com.fasterxml.jackson.core:jackson-databind:(,2.22.3)</exclude> <!-- CVE-2026-91776 -->
         <exclude>com.github.luben:zstd-jni:(,1.5.7-14)</exclude> <!-- CVE-2026-87795 -->
         <exclude>com.h2database:h2:(,2.2.220)</exclude> <!-- CVE-2022-45868 -->
+        <exclude>io.airlift:aircompressor:(,2.0.3)</exclude> <!-- CVE-2025-67721 -->
         <exclude>org.apache.kafka:kafka-clients:(,3.9.2),[4.0.0,4.0.2),[4.1.0,4.1.2)</exclude> <!-- CVE-2026-35554 -->
         <exclude>org.bitbucket.b_c:jose4j:(,0.9.6)</exclude> <!-- CVE-2024-29371 -->
         <exclude>org.postgresql:postgresql:(,42.7.7)</exclude> <!-- CVE-2025-49146 -->

@@ -122,16 +122,15 @@
         <version>1.15.0</version>
       </dependency>
       <dependency>
-        <!-- Kafka's client brings this library and the next one too, and Maven would prefer its older versions.
-             With the zstd-jni of Kafka 2.7, a node crashes while it starts. -->
+        <!-- Kafka's client brings this library too, and Maven would prefer its older version. -->
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
         <version>1.6.0-1</version>
       </dependency>
       <dependency>
-        <groupId>org.xerial.snappy</groupId>
-        <artifactId>snappy-java</artifactId>
-        <version>1.1.10.12</version>
+        <groupId>io.airlift</groupId>
+        <artifactId>aircompressor</artifactId>
+        <version>2.0.3</version>
       </dependency>
       <dependency>
         <groupId>com.lightbend.akka</groupId>

@@ -78,7 +78,10 @@ class ArchitectureTest {
           Map.entry(
               "internal.record.CompressionCodec", "compressors are streams; these end in memory"),
           Map.entry(
-              "internal.record.SnappyFormat", "a compressor is a stream; this one ends in memory"),
+              "internal.record.ZstdFormat",
+              "a decompressor is a stream; this one starts in memory"),
+          Map.entry("internal.record.SnappyFormat", "it reports damage with an IOException"),
+          Map.entry("internal.record.BoundedDecompression", "it reads the decompressors' streams"),
           Map.entry("internal.record.FileRegion", "the way from a file to a socket"),
           Map.entry(
               "internal.protocol.codec.CborCodec",

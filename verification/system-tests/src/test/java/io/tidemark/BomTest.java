@@ -52,12 +52,15 @@ class BomTest {
   }
 
   /**
-   * Kafka's client brings the same compression libraries, and Maven would prefer its versions
-   * because they are nearer to the application. The zstd-jni of Kafka 2.7 lacks a class without
-   * which a node crashes at its first record.
+   * Other libraries of an application bring the same compression libraries, and Maven would prefer
+   * their older versions, which have known weaknesses, because they are nearer to the application.
    */
   @ParameterizedTest
-  @CsvSource({"lz4.version, lz4-java", "snappy.version, snappy-java", "zstd.version, zstd-jni"})
+  @CsvSource({
+    "lz4.version, lz4-java",
+    "aircompressor.version, aircompressor",
+    "zstd.version, zstd-jni"
+  })
   void the_bom_pins_the_compression_libraries_to_the_versions_of_the_main_pom(
       String property, String artifact) {
     assertBomHasVersion(property, artifact);

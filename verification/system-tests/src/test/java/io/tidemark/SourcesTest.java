@@ -240,7 +240,8 @@ class SourcesTest {
   void only_allowlisted_classes_branch_on_the_text_of_an_error_message() {
     assertEquals(
         Set.of(
-            // Akka, the JDK and the AWS SDK report these cases only as text.
+            // Akka, the JDK, the AWS SDK and aircompressor report these cases only as text.
+            "ZstdFormat",
             "ClusterNodes",
             "NodeLogger",
             "UnreadableFileException",

@@ -1,21 +1,21 @@
 package io.tidemark.internal.record;
 
-import com.github.luben.zstd.RecyclingBufferPool;
-import com.github.luben.zstd.Zstd;
-import com.github.luben.zstd.ZstdInputStreamNoFinalizer;
 import io.tidemark.common.Compression;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.Arrays;
 import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 
-/** Compresses and decompresses the records of a batch, with the same framing as Kafka. */
+/**
+ * Compresses and decompresses the records of a batch, with the same framing as Kafka. No codec
+ * depends on native code, which a container may be unable to load: the library for LZ4 falls back
+ * to Java by itself, and {@link ZstdFormat} does so for Zstandard.
+ */
 enum CompressionCodec {
   NONE {
     @Override
@@ -44,7 +44,7 @@ enum CompressionCodec {
     ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
       try (InputStream in =
           new GZIPInputStream(new ByteBufferInputStream(payload), GZIP_BUFFER_BYTES)) {
-        return readAll(in, payload.remaining(), maxBytes);
+        return BoundedDecompression.readAll(in, payload.remaining(), maxBytes);
       } catch (IOException e) {
         throw decompressionFailure(e);
       }
@@ -81,7 +81,7 @@ enum CompressionCodec {
       // allocate its own buffers.
       InputStream frames = new ByteBufferInputStream(payload);
       try (InputStream in = new LZ4FrameInputStream(frames, true)) {
-        ByteBuffer records = readAll(in, payload.remaining(), maxBytes);
+        ByteBuffer records = BoundedDecompression.readAll(in, payload.remaining(), maxBytes);
         if (frames.available() > 0) {
           throw new IOException(frames.available() + " bytes follow the frame");
         }
@@ -98,30 +98,13 @@ enum CompressionCodec {
   ZSTD {
     @Override
     void compress(GrowableByteArray source, GrowableByteArray target) {
-      long bound = Zstd.compressBound(source.writtenBytes());
-      target.reserve((int) Math.min(bound, GrowableByteArray.MAX_BYTES));
-      long written =
-          Zstd.compressByteArray(
-              target.array(),
-              target.size(),
-              target.array().length - target.size(),
-              source.array(),
-              source.headerBytes(),
-              source.writtenBytes(),
-              Zstd.defaultCompressionLevel());
-      if (Zstd.isError(written)) {
-        throw new IllegalStateException("zstd: " + Zstd.getErrorName(written));
-      }
-      target.advance((int) written);
+      ZstdFormat.AVAILABLE.compress(source, target);
     }
 
     @Override
     ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
-      // Read as a stream, because the size in a frame's header can be missing or wrong.
-      try (InputStream in =
-          new ZstdInputStreamNoFinalizer(
-              new ByteBufferInputStream(payload), RecyclingBufferPool.INSTANCE)) {
-        return readAll(in, payload.remaining(), maxBytes);
+      try {
+        return ZstdFormat.AVAILABLE.decompress(payload, maxBytes);
       } catch (IOException e) {
         throw decompressionFailure(e);
       }
@@ -129,8 +112,6 @@ enum CompressionCodec {
   };
 
   private static final int GZIP_BUFFER_BYTES = 8 * 1024;
-  private static final int ESTIMATED_COMPRESSION_RATIO = 4;
-  private static final int MIN_INITIAL_BYTES = 512;
 
   static CompressionCodec of(Compression compression) {
     return switch (compression) {
@@ -168,38 +149,6 @@ enum CompressionCodec {
    * @param maxBytes maximum size of the result
    */
   abstract ByteBuffer decompress(ByteBuffer payload, int maxBytes);
-
-  /**
-   * Reads a decompressing stream. The buffer grows with the actual data, so that a forged size
-   * field cannot cause a huge allocation.
-   */
-  private static ByteBuffer readAll(InputStream in, int compressedBytes, int maxBytes)
-      throws IOException {
-    long estimatedBytes =
-        Math.max((long) compressedBytes * ESTIMATED_COMPRESSION_RATIO, MIN_INITIAL_BYTES);
-    byte[] bytes = new byte[(int) Math.min(estimatedBytes, maxBytes)];
-    int size = 0;
-    while (true) {
-      if (size == bytes.length) {
-        int nextByte = in.read();
-        if (nextByte < 0) {
-          break;
-        }
-        if (size == maxBytes) {
-          throw new DecompressionLimitException(compressedBytes, maxBytes);
-        }
-        bytes = Arrays.copyOf(bytes, (int) Math.min(bytes.length * 2L, maxBytes));
-        bytes[size++] = (byte) nextByte;
-        continue;
-      }
-      int read = in.read(bytes, size, bytes.length - size);
-      if (read < 0) {
-        break;
-      }
-      size += read;
-    }
-    return ByteBuffer.wrap(bytes, 0, size).asReadOnlyBuffer();
-  }
 
   CorruptRecordException decompressionFailure(Exception cause) {
     return new CorruptRecordException(

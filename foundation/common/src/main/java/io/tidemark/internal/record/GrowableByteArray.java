@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import io.airlift.compress.Compressor;
 import io.tidemark.internal.record.encoding.ByteArrayPool;
 import io.tidemark.internal.record.encoding.Utf8Length;
 import io.tidemark.internal.record.encoding.Varint;
@@ -147,6 +148,13 @@ public final class GrowableByteArray extends OutputStream {
     reserve(length);
     source.get(source.position(), array, size, length);
     size += length;
+  }
+
+  /** Compresses a part of an array, and writes the result. */
+  void writeCompressed(Compressor compressor, byte[] source, int from, int length) {
+    int bound = compressor.maxCompressedLength(length);
+    reserve(bound);
+    size += compressor.compress(source, from, length, array, size, bound);
   }
 
   /** Writes a text in UTF-8, after its length. */

@@ -1,12 +1,11 @@
 package io.tidemark.internal.record;
 
+import io.airlift.compress.MalformedInputException;
+import io.airlift.compress.snappy.SnappyCompressor;
+import io.airlift.compress.snappy.SnappyDecompressor;
 import java.io.IOException;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
-import org.xerial.snappy.Snappy;
-import org.xerial.snappy.SnappyOutputStream;
 
 /**
  * Handles the two ways in which Kafka's clients frame Snappy-compressed records. The Java client
@@ -18,6 +17,9 @@ final class SnappyFormat {
   private static final int HEADER_BYTES = 16;
   private static final int BLOCK_BYTES = 32 * 1024;
 
+  /** The version of the framing, and also the lowest version that can read it. */
+  private static final int VERSION = 1;
+
   /**
    * In Snappy, 3 bytes can copy up to 64 bytes. So no block decompresses to more than this many
    * times its size.
@@ -27,11 +29,17 @@ final class SnappyFormat {
   private SnappyFormat() {}
 
   static void compress(GrowableByteArray source, GrowableByteArray target) {
-    try (OutputStream snappy = new SnappyOutputStream(target, BLOCK_BYTES)) {
-      snappy.write(source.array(), source.headerBytes(), source.writtenBytes());
-    } catch (IOException e) {
-      // Cannot happen: writing to memory does not fail.
-      throw new UncheckedIOException(e);
+    target.write(
+        ByteBuffer.allocate(HEADER_BYTES).put(MAGIC).putInt(VERSION).putInt(VERSION).flip());
+    SnappyCompressor compressor = new SnappyCompressor();
+    for (int from = source.headerBytes(); from < source.size(); ) {
+      int length = Math.min(BLOCK_BYTES, source.size() - from);
+      int lengthField = target.size();
+      target.write(ByteBuffer.allocate(Integer.BYTES));
+      target.writeCompressed(compressor, source.array(), from, length);
+      ByteBuffer.wrap(target.array())
+          .putInt(lengthField, target.size() - lengthField - Integer.BYTES);
+      from += length;
     }
   }
 
@@ -46,7 +54,7 @@ final class SnappyFormat {
       byte[] bytes = new byte[decompressBlocks(compressed, maxBytes, null)];
       decompressBlocks(compressed, maxBytes, bytes);
       return ByteBuffer.wrap(bytes).asReadOnlyBuffer();
-    } catch (IOException e) {
+    } catch (IOException | MalformedInputException | IllegalArgumentException e) {
       throw new CorruptRecordException("cannot decompress as SNAPPY: " + e, e);
     }
   }
@@ -67,9 +75,8 @@ final class SnappyFormat {
     int size = 0;
     while (in.hasRemaining()) {
       int length = isFramed ? readBlockLength(in) : in.remaining();
-      int decompressedBytes = Snappy.uncompressedLength(compressed, in.position(), length);
-      // Reject an impossible size before memory is allocated for it. Recent versions of snappy-java
-      // check this too, but the application may use an older one.
+      int decompressedBytes = SnappyDecompressor.getUncompressedLength(compressed, in.position());
+      // Reject an impossible size before memory is allocated for it.
       if (decompressedBytes < 0 || decompressedBytes > (long) length * MAX_COMPRESSION_RATIO) {
         throw new IOException(
             "%s compressed bytes cannot contain %s bytes, as they declare"
@@ -79,7 +86,8 @@ final class SnappyFormat {
         throw new DecompressionLimitException(compressed.length, maxBytes);
       }
       if (target != null) {
-        Snappy.uncompress(compressed, in.position(), length, target, size);
+        new SnappyDecompressor()
+            .decompress(compressed, in.position(), length, target, size, decompressedBytes);
       }
       size += decompressedBytes;
       in.position(in.position() + length);

@@ -93,7 +93,7 @@ class HostileBatchTest {
 
     RecordBatch batch = RecordBatch.at(Batches.withPayload(Compression.SNAPPY, 1, twoMillion), 0);
 
-    assertRejected("declared in 5 bytes of compressed data", batch);
+    assertRejected("5 compressed bytes cannot contain 2000000 bytes", batch);
   }
 
   @Test
