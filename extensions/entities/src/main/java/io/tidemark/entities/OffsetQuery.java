@@ -90,7 +90,7 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
     return Source.completionStage(
             observer.determineStartOffset(stores, description(), startOffset, this::resolveOffset))
         .flatMapConcat(start -> asReader.sourceFromOffset(startOf(start), observed))
-        .mapConcat(element -> element.reportTo(observer));
+        .via(observer.observeElements());
   }
 
   /**

@@ -68,7 +68,7 @@ class ProjectionOffsetsTest {
   @Test
   void a_projection_by_tag_has_caught_up_although_events_with_other_tags_follow_its_offset() {
     Query query = queryOf(IndexKey.tag(StreamId.Kind.EVENTS, "backlog"));
-    StoredProjection projection = start(new ProjectionRecordId.Instance("tagged", "0"), query);
+    StoredProjection projection = start(new ProjectionRecordId.Slices("tagged", query), query);
     Notebook.of("Backlog|1")
         .write(new Tagged("a", Set.of("backlog")), new Tagged("b", Set.of("backlog")))
         .write("without the tag");

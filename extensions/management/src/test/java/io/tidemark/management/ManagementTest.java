@@ -32,7 +32,6 @@ import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.jvm.ProjectTree;
@@ -252,7 +251,7 @@ class ManagementTest {
     var byTag =
         new ProjectionSource.Query(topic, IndexKey.tag(StreamId.Kind.EVENTS, "carts"), 0, 1023);
     var reader =
-        new JournalCommand.RegisterReader(byTag.readerId("totals"), Registration.Instance.NONE, 0);
+        new JournalCommand.RegisterReader(byTag.readerId("totals"), /* isNewInstance= */ false, 0);
     journal
         .runCommand(topic.partitionOf(StreamId.Kind.EVENTS.of("Cart|1")), reader)
         .thenCompose(registered -> events.delete("Cart|1", 1))
@@ -262,8 +261,7 @@ class ManagementTest {
     var feed = new ProjectionRecordId.Instance("feed", "0");
     ProjectionStore store = new ProjectionStore(journal);
     store
-        .register(List.of(TOTALS, feed))
-        .thenCompose(done -> store.takeOver(TOTALS, it -> it.withSource(byTag)))
+        .register(List.of(new ProjectionRecordId.Slices("totals", byTag), feed))
         .thenCompose(
             done ->
                 store.takeOver(

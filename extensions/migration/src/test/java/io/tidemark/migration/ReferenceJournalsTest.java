@@ -13,6 +13,7 @@ import io.tidemark.entities.Notebook;
 import io.tidemark.entities.ReplicatedJournal;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.projection.ProjectionOffsets;
+import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.SerializedOffset;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
@@ -371,7 +372,7 @@ class ReferenceJournalsTest {
       postgres.sql(
           "r2dbc", "insert into akka_projection_management values ('totals', 'a', true, 0)");
       assertEquals(List.of("totals"), result(migration.finish()).projections());
-      assertCarriedOver(own, "totals");
+      assertCarriedOver(own, "totals", "Cart");
       assertTrue(storedIn(own, new ProjectionRecordId.Instance("totals", "a")).isPaused());
       old.notebook("Cart|BB").write(2).deleteEventsTo(2);
       assertMessageContains(
@@ -447,10 +448,12 @@ class ReferenceJournalsTest {
     return result(ProjectionOffsets.get(own.system()).call(store -> store.read(id))).record();
   }
 
-  private static void assertCarriedOver(AnyJournal own, String projection) {
-    var start =
-        (ProjectionSource.Query)
-            storedIn(own, new ProjectionRecordId.Migrated(projection)).source();
+  private static void assertCarriedOver(AnyJournal own, String projection, String... selections) {
+    ProjectionRecord carried = storedIn(own, new ProjectionRecordId.Migrated(projection));
+    assertEquals(
+        Set.of(selections),
+        carried.migratedSelections().stream().map(IndexKey::name).collect(Collectors.toSet()));
+    var start = (ProjectionSource.Query) carried.source();
     assertEquals(
         JournalStores.of(own.system(), own.plugins().journal()).journal(), start.journal());
   }
@@ -495,7 +498,7 @@ class ReferenceJournalsTest {
           "jdbc",
           "insert into akka_projection_offset_store values ('feed', 'one', '7', 'LNG', false), ('topic', 'orders-0', '41@3', 'STR', true)");
       assertEquals(List.of("totals"), result(ignoring.apply(Set.of("dropped"))).projections());
-      assertCarriedOver(own, "totals");
+      assertCarriedOver(own, "totals", "carts-1", "carts-2");
       assertEquals(ProjectionRecord.NEW, storedIn(own, new ProjectionRecordId.Migrated("dropped")));
       assertEquals(
           List.of(new SerializedOffset("", "LNG", "7")),
@@ -506,6 +509,24 @@ class ReferenceJournalsTest {
       postgres.sql(
           "jdbc", "insert into event_tag select min(event_id), 'forgotten' from event_tag");
       assertMessageContains(failureOf(ignoring.apply(Set.of("dropped"))), "Entity a", "forgotten");
+    } finally {
+      postgres.sql("jdbc", "drop table akka_projection_offset_store");
+    }
+  }
+
+  @Test
+  void a_jdbc_projection_is_not_carried_over_if_neither_its_key_nor_its_last_event_shows_its_tag() {
+    AnyJournal old = emptied("jdbc");
+    old.notebook("a").write(new Tagged("a", Set.of("carts", "sales")));
+    postgres.sql(
+        "jdbc",
+        "create table akka_projection_offset_store as select 'totals' projection_name, 'single' projection_key, max(event_id)::text current_offset, 'SEQ' manifest, false mergeable from event_tag");
+    try {
+      Options options = Options.of(Set.of("totals")).accepting(Risk.values());
+
+      assertMessageContains(
+          failureOf(old.migrationTo(newJournal(true), options).finish()),
+          "[totals] may skip events");
     } finally {
       postgres.sql("jdbc", "drop table akka_projection_offset_store");
     }

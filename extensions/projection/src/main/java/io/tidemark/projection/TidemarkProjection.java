@@ -45,11 +45,11 @@ import java.util.function.Supplier;
  * <p>A projection that reads the replicated journal by slices stores its offsets by name and
  * partition, so its number of instances can change, if {@code tidemark.resized-projections} lists
  * it. Each range of slices must consist of whole partitions. Any other projection stores one offset
- * for each {@code ProjectionId}.
+ * for each tag or {@code ProjectionId}.
  *
- * <p>An instance that starts deposes any other instance that has the same offsets. The deposed
- * instance can no longer save its progress, and restarts from the stored offset. In a restored
- * cluster, no handler starts until an operator has confirmed the restore.
+ * <p>An instance is refused while another instance with the same offsets runs. If that instance
+ * does not answer, it is deposed, and can no longer save its progress. In a restored cluster, no
+ * handler starts until an operator has confirmed the restore.
  */
 public final class TidemarkProjection {
   private TidemarkProjection() {}

@@ -81,6 +81,10 @@ class MigratedProjectionTest {
     seen.clear();
   }
 
+  private JournalMigration migrationKeeping(String... names) {
+    return JournalMigration.of(system, Plugins.TIDEMARK, NEW, Options.of(Set.of(names)), it -> {});
+  }
+
   private static Tagged event(String name) {
     return new Tagged(name, Set.of("carts", "sales"));
   }
@@ -91,16 +95,23 @@ class MigratedProjectionTest {
     start(JournalQueries.IDENTIFIER, 1);
     stopAfter("tag early", "slices early", "unlisted early");
     cart.write(event("late"));
-    JournalMigration migration =
-        JournalMigration.of(
-            system, Plugins.TIDEMARK, NEW, Options.of(Set.of("by-tag", "by-slices")), it -> {});
+    JournalMigration migration = migrationKeeping("by-tag", "by-slices");
     assertMessageContains(
         failureOf(migration.finish()), "[by-slices, by-tag, unlisted] have not handled");
     start(JournalQueries.IDENTIFIER, 1);
     stopAfter("tag late", "slices late", "unlisted late");
 
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+            ProjectionId.of("retagged", "carts"),
+            EventSourcedProvider.<String>eventsByTag(system, JournalQueries.IDENTIFIER, "carts"),
+            () -> handler(it -> seen.add(it.event()))));
+    stopAfter("early", "late");
+    migration = migrationKeeping("by-tag", "by-slices", "retagged");
+
     assertEquals(
-        List.of("by-slices", "by-tag", "unlisted"), result(migration.finish()).projections());
+        List.of("by-slices", "by-tag", "retagged", "unlisted"),
+        result(migration.finish()).projections());
     Notebook.of(system, "Cart|a", NEW.journal(), NEW.snapshotStore()).write(event("new"));
 
     start(NEW.query(), 2);
@@ -117,5 +128,13 @@ class MigratedProjectionTest {
             EventSourcedProvider.<String>eventsByTag(system, NEW.query(), "sales"),
             () -> handler(it -> seen.add(it.event()))));
     stopAfter("early", "late", "new");
+
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+            ProjectionId.of("retagged", "carts"),
+            EventSourcedProvider.<String>eventsBySlices(system, NEW.query(), "Cart", 0, 1023),
+            () -> handler(it -> seen.add(it.event()))));
+    eventually().until(projections::failures, it -> it.contains("between tags and slices"));
+    stopAfter();
   }
 }

@@ -18,6 +18,13 @@ import akka.projection.eventsourced.javadsl.EventSourcedProvider;
 import akka.projection.javadsl.ProjectionManagement;
 import io.tidemark.entities.Notebook;
 import io.tidemark.entities.ReplicatedJournal;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.projection.ProjectionOffsets;
+import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Owner;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
+import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.List;
@@ -44,6 +51,7 @@ class RegisteredProjectionTest {
               """
               include required(classpath("tidemark-journal.conf"))
               tidemark.entities.partitions = 2
+              tidemark.resized-projections = [Declared]
               akka.projection.management { ask-timeout = 60 s, operation-timeout = 60 s }
               """);
 
@@ -158,18 +166,56 @@ class RegisteredProjectionTest {
   }
 
   @Test
-  void the_status_reports_two_projections_with_the_same_id_that_keep_deposing_each_other() {
-    startAndCatchUp("Twins");
-    Notebook entity = entity("Twins|1");
+  void a_second_projection_with_the_same_id_is_refused_and_the_first_receives_every_event() {
+    ProjectionId id = startAndCatchUp("Twins");
 
-    start("Twins", "0", "Twins");
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+            id,
+            EventSourcedProvider.<String>eventsBySlices(system, IDENTIFIER, "Twins", 0, 1023),
+            () -> handler(it -> seen.add("twin"))));
 
-    eventually()
-        .until(
-            () -> {
-              entity.write("next");
-              return projections.failures().contains("another instance has taken it over");
-            });
+    eventually().until(projections::failures, it -> it.contains("is still running"));
+    entity("Twins|1").write("a").write("b");
+    eventually().until(() -> seen, List.of("first", "a", "b")::equals);
+  }
+
+  @Test
+  void a_rollback_to_slices_that_have_run_before_needs_no_declaration() {
+    ProjectionId id = startAndCatchUp("RolledBack");
+    projections.stopAll();
+    var query =
+        new Query(
+            JournalStores.of(system).journal(),
+            IndexKey.type(StreamId.Kind.EVENTS, id.name()),
+            0,
+            511);
+    // A release that declared the change has taken the first partition over.
+    result(
+        ProjectionOffsets.get(system)
+            .call(
+                store ->
+                    store.takeOver(
+                        new ProjectionRecordId.Slices(id.name(), query),
+                        old ->
+                            old.withOwners(
+                                List.of(
+                                    old.owner().orElseThrow(), new Owner("half", "0-511", ""))))));
+
+    start("RolledBack", "0", "RolledBack");
+
+    entity("RolledBack|1").write("second");
+    eventually().until(() -> seen, List.of("first", "second")::equals);
+  }
+
+  @Test
+  void a_declared_change_of_the_slices_is_refused_while_the_previous_instance_runs() {
+    startAndCatchUp("Declared");
+
+    start("Declared", "half", "Declared", 511);
+
+    eventually().until(projections::failures, it -> it.contains("is still running"));
+    assertThat(projections.failures()).contains("(key 'half')").doesNotContain("(key '0')");
   }
 
   @Test

@@ -13,6 +13,7 @@ import akka.Done;
 import akka.NotUsed;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
+import akka.japi.Pair;
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.projection.HandlerRecoveryStrategy;
@@ -23,8 +24,10 @@ import akka.projection.RunningProjection;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
 import akka.projection.javadsl.Handler;
 import akka.projection.javadsl.SourceProvider;
+import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.FlowWithContext;
 import akka.stream.javadsl.Source;
+import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.Notebook;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
@@ -37,6 +40,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -341,5 +345,62 @@ class StoppedProjectionTest {
     eventually().until(() -> seen, List.of("a", "b")::equals);
     response.complete(Done.done());
     eventually().until(projections::failures, it -> !it.contains("'Unfinished'"));
+  }
+
+  @Test
+  void a_provider_that_filters_out_its_last_event_catches_up_but_an_unfinished_one_does_not() {
+    Notebook entity = Notebook.of(system, "Provided|1", "", "").write("a");
+    CompletableFuture<Done> response = new CompletableFuture<>();
+    startWithProvider(
+        "Holding", events -> events.mapAsync(4, it -> response.thenApply(done -> it)));
+    startWithProvider("Dropping", events -> events.filter(it -> !it.event().equals("a")));
+
+    eventually()
+        .atMost(Duration.ofMinutes(2))
+        .until(projections::failures, it -> it.contains("'Holding'"));
+
+    eventually()
+        .until(() -> projections.laggingProjections("Provided|1"), List.of("Holding")::equals);
+    entity.write("b");
+    eventually().until(() -> seen, List.of("Dropping b")::equals);
+    response.complete(Done.done());
+    eventually().until(() -> seen, List.of("Dropping b", "Holding a", "Holding b")::equals);
+  }
+
+  private void startWithProvider(
+      String name, UnaryOperator<Source<EventEnvelope<String>, NotUsed>> stages) {
+    var provider =
+        new QueryProvider<EventEnvelope<String>>(
+            stored ->
+                stages.apply(
+                    JournalQueries.get(system)
+                        .eventsBySlices("Provided", 0, 1023, stored.orElse(Offset.noOffset()))),
+            EventEnvelope::offset);
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+            idOf(name), provider, () -> handler(it -> seen.add(name + " " + it.event()))));
+  }
+
+  @Test
+  void a_flow_keeps_collecting_a_group_for_as_long_as_its_offset_may_stay_unsaved() {
+    write("Collected", "a");
+    Duration window = Duration.ofSeconds(75);
+    var flow =
+        Flow.<Pair<EventEnvelope<String>, ProjectionContext>>create()
+            .groupedWithin(100, window)
+            .map(
+                group -> {
+                  seen.add("group");
+                  return Pair.create(Done.done(), group.get(group.size() - 1).second());
+                });
+    long startNanos = System.nanoTime();
+
+    projections.start(
+        TidemarkProjection.atLeastOnceFlow(
+                idOf("Collected"), eventsOf("Collected"), FlowWithContext.fromPairs(flow))
+            .withSaveOffset(1, window));
+
+    eventually().atMost(Duration.ofMinutes(3)).until(() -> !seen.isEmpty());
+    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThanOrEqualTo(window);
   }
 }

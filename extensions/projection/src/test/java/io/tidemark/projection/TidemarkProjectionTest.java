@@ -31,6 +31,7 @@ import akka.projection.MergeableOffset;
 import akka.projection.Projection;
 import akka.projection.ProjectionContext;
 import akka.projection.ProjectionId;
+import akka.projection.RunningProjection;
 import akka.projection.StatusObserver;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
 import akka.projection.javadsl.AtLeastOnceProjection;
@@ -70,7 +71,6 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -79,6 +79,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.CollectionConverters;
+import scala.jdk.javaapi.FutureConverters;
 
 class TidemarkProjectionTest {
   @RegisterExtension
@@ -153,11 +154,16 @@ class TidemarkProjectionTest {
 
   /** The keys are the instances' indexes, so a key gets another range when their number changes. */
   private void startInstances(String type, int count, Handler<EventEnvelope<String>> handler) {
+    startInstances(projections, type, count, handler);
+  }
+
+  private void startInstances(
+      RunningProjections release, String type, int count, Handler<EventEnvelope<String>> handler) {
     List<Pair<Integer, Integer>> ranges =
         EventSourcedProvider.sliceRanges(system, IDENTIFIER, count);
     for (int i = 0; i < count; i++) {
       var provider = slices(type, ranges.get(i).first(), ranges.get(i).second());
-      projections.start(projection(ProjectionId.of(type, "" + i), provider, handler));
+      release.start(projection(ProjectionId.of(type, "" + i), provider, handler));
     }
   }
 
@@ -279,7 +285,8 @@ class TidemarkProjectionTest {
     Handler<EventEnvelope<String>> handler =
         handler(envelope -> handled.add(envelope.persistenceId() + envelope.event()));
     writeToAll(ids, "before");
-    startInstances("Rolling", 2, handler);
+    RunningProjections oldRelease = new RunningProjections(system);
+    startInstances(oldRelease, "Rolling", 2, handler);
     eventually().until(() -> handled.size() == ids.size());
     ids.forEach(projections::awaitCaughtUp);
     handled.clear();
@@ -287,6 +294,9 @@ class TidemarkProjectionTest {
     startInstances("Rolling", 4, handler);
     for (int round = 0; round < 5; round++) {
       writeToAll(ids, "round " + round);
+      if (round == 2) {
+        oldRelease.stopAll();
+      }
     }
 
     ids.forEach(projections::awaitCaughtUp);
@@ -331,18 +341,17 @@ class TidemarkProjectionTest {
               calls.add(call);
               return call;
             });
-    Observer observer = new Observer();
-    projections.start(
-        projection(ProjectionId.of(type, oldKey), slices(type, 0, 1023), waiting)
-            .withRestartBackoff(NEVER, NEVER, 0)
-            .withStatusObserver(observer));
+    RunningProjection old =
+        projection(ProjectionId.of(type, oldKey), slices(type, 0, 1023), waiting).run(system);
     eventually().until(() -> calls.size() == 1);
+    CompletionStage<Done> stopped = FutureConverters.asJava(old.stop());
     projections.start(projection(ProjectionId.of(type, newKey), halfWith(type + "|1"), waiting));
     eventually().until(() -> calls.size() == 2);
 
     calls.get(0).complete(Done.done());
 
-    assertThat(result(observer.failure)).hasMessageContaining("another instance has taken it over");
+    assertThat(SharedNode.failureOf(stopped))
+        .hasMessageContaining("another instance has taken it over");
     assertEquals(List.of(type), projections.laggingProjections(type + "|1"));
     assertThat(projections.failures()).doesNotContain(type);
     calls.get(1).complete(Done.done());
@@ -782,34 +791,6 @@ class TidemarkProjectionTest {
     assertEquals(
         Map.of("mergeable-1", "10", "mergeable-2", "20"),
         CollectionConverters.asJava(stored.entries()));
-  }
-
-  /** An application's own provider, which does not say which slices it reads. */
-  private static final class QueryProvider<E> extends SourceProvider<Offset, E> {
-    private final Function<Optional<Offset>, Source<E, NotUsed>> query;
-    private final Function<E, Offset> offsetOf;
-
-    QueryProvider(
-        Function<Optional<Offset>, Source<E, NotUsed>> query, Function<E, Offset> offsetOf) {
-      this.query = query;
-      this.offsetOf = offsetOf;
-    }
-
-    @Override
-    public CompletionStage<Source<E, NotUsed>> source(
-        Supplier<CompletionStage<Optional<Offset>>> stored) {
-      return stored.get().thenApply(query);
-    }
-
-    @Override
-    public Offset extractOffset(E envelope) {
-      return offsetOf.apply(envelope);
-    }
-
-    @Override
-    public long extractCreationTime(E envelope) {
-      return 0;
-    }
   }
 
   private static final class Observer extends StatusObserver<EventEnvelope<String>> {

@@ -12,7 +12,6 @@ import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.readers.ReaderId;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
 import java.util.concurrent.CompletableFuture;
@@ -60,7 +59,7 @@ public final class JournalTailReader {
     return port.runCommand(
             0,
             new JournalCommand.RegisterReader(
-                reader, Registration.Instance.NONE, position.offset()))
+                reader, /* isNewInstance= */ false, position.offset()))
         .thenRun(() -> limitSetAtOffset = limitSetAtOffset < 0 ? history().end() : limitSetAtOffset)
         .toCompletableFuture();
   }

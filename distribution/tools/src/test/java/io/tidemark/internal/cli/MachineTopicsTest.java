@@ -25,7 +25,6 @@ import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.SkippedEventStore;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineException;
 import io.tidemark.machines.MachineSet;
@@ -172,7 +171,7 @@ class MachineTopicsTest {
     var projection =
         new JournalCommand.RegisterReader(
             IndexKey.tag(StreamId.Kind.EVENTS, "tag").readerId("projection/a & b"),
-            Registration.Instance.NONE,
+            /* isNewInstance= */ false,
             0);
     var type = MachineType.of("retiring", 0).withPartitions(1);
     var outbox =

@@ -15,6 +15,7 @@ import io.tidemark.migration.internal.journal.EntityFingerprint;
 import io.tidemark.migration.internal.journal.GenericPluginJournal;
 import io.tidemark.migration.internal.journal.MigrationErrors;
 import io.tidemark.migration.internal.journal.OutboxOffsets;
+import io.tidemark.migration.internal.journal.ProjectionProgress;
 import io.tidemark.migration.internal.journal.StoredJournal;
 import io.tidemark.migration.internal.journal.TidemarkJournal;
 import io.tidemark.migration.internal.sql.JdbcJournal;
@@ -23,7 +24,6 @@ import io.tidemark.migration.internal.sql.SqlJournal;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -211,11 +211,11 @@ public final class MigrationRunner {
       quietPeriodElapsed.join();
       List<String> caughtUp = new ArrayList<>();
       List<String> behind = new ArrayList<>();
-      Map<String, Boolean> caughtUpByName = checkProjectionsCaughtUp();
+      Map<String, ProjectionProgress> caughtUpByName = checkProjectionsCaughtUp();
       plan.requirements().requireProjectionOffsets(caughtUpByName.keySet());
       caughtUpByName.forEach(
-          (name, isCaughtUp) -> {
-            if (isCaughtUp) {
+          (name, progress) -> {
+            if (progress.isCaughtUp()) {
               caughtUp.add(name);
             } else {
               behind.add(name);
@@ -235,7 +235,7 @@ public final class MigrationRunner {
         source.setClosedToWrites(true);
         requireSourceUnchanged(initialFingerprints);
       }
-      carryOverProjections(caughtUpByName.keySet());
+      carryOverProjections(caughtUpByName);
       target.markMigrationFinished(plan.ids().isEmpty());
       if (plan.ids().isEmpty()) {
         target.setClosedToWrites(false);
@@ -252,27 +252,29 @@ public final class MigrationRunner {
    * were migrated, or if the migration has finished before, because the projections could then skip
    * events that the application has written to the target.
    */
-  private void carryOverProjections(Set<String> allNames) {
+  private void carryOverProjections(Map<String, ProjectionProgress> progressByName) {
     if (!(target instanceof TidemarkJournal replicated)
         || plan.ids().isPresent()
         || replicated.isMigrationFinished()) {
       return;
     }
-    Set<String> names = new HashSet<>(plan.requirements().projections());
+    Map<String, List<IndexKey>> selections = new HashMap<>();
     Map<ProjectionRecordId, ProjectionRecord> portable = new HashMap<>();
-    Map<String, Set<IndexKey>> selections = Map.of();
     if (source instanceof TidemarkJournal replicatedSource) {
-      selections = replicatedSource.projectionOffsets().selections();
       // These projections have offsets for the source, which would make them reject the target.
-      names.addAll(allNames);
+      progressByName.keySet().forEach(name -> selections.put(name, List.of()));
       portable.putAll(replicatedSource.projectionOffsets().portableRecords());
     } else if (source instanceof SqlJournal tables) {
       portable.putAll(tables.portableProjectionRecords());
     }
-    names.removeIf(name -> name.startsWith(OutboxOffsets.NAME_PREFIX));
-    replicated
-        .projectionOffsets()
-        .carryOver(names, plan.requirements().projections(), selections, portable);
+    progressByName.forEach(
+        (name, progress) -> {
+          if (plan.requirements().projections().contains(name)) {
+            selections.put(name, progress.selections());
+          }
+        });
+    selections.keySet().removeIf(name -> name.startsWith(OutboxOffsets.NAME_PREFIX));
+    replicated.projectionOffsets().carryOver(selections, portable);
   }
 
   /**
@@ -291,7 +293,7 @@ public final class MigrationRunner {
    * Returns, by name, whether each projection with offsets in the source has processed all its
    * events.
    */
-  private Map<String, Boolean> checkProjectionsCaughtUp() {
+  private Map<String, ProjectionProgress> checkProjectionsCaughtUp() {
     if (source instanceof TidemarkJournal replicated) {
       return replicated.checkProjectionsCaughtUp(
           id -> plan.ids().map(it -> it.contains(id)).orElse(true));

@@ -44,7 +44,7 @@ public record SourceRequirements(
         projections.stream().filter(it -> !projectionsWithOffsets.contains(it)).sorted().toList();
     if (!missing.isEmpty()) {
       throw MigrationErrors.invalidSettings(
-          "The projections %s may skip events: the source has offsets only for %s. Check their old names, and the settings of their offset store. Otherwise rebuild them, or check yourself that they are at their end. Then leave them out of --projections",
+          "The projections %s may skip events: the source has offsets only for %s. Check their old names, the settings of their offset store, and for JDBC that each projection_key is the tag. Otherwise rebuild them, or check yourself that they are at their end. Then leave them out of --projections",
           missing, projectionsWithOffsets);
     }
   }

@@ -4,7 +4,6 @@ import akka.NotUsed;
 import akka.projection.OffsetVerification;
 import akka.projection.scaladsl.SourceProvider;
 import akka.projection.scaladsl.VerifiableSourceProvider;
-import akka.stream.Attributes;
 import akka.stream.scaladsl.Source;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.internal.dispatch.ForeignStages;
@@ -12,6 +11,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.ToLongFunction;
+import java.util.function.UnaryOperator;
 import scala.Function0;
 import scala.Option;
 import scala.concurrent.ExecutionContext;
@@ -21,7 +21,7 @@ import scala.jdk.javaapi.OptionConverters;
 
 /**
  * Presents a source provider of the Java API or of the Scala API as the Scala provider that Akka's
- * implementation needs, and can add a stream attribute to its source.
+ * implementation needs, and can transform its source.
  *
  * @param original the application's provider, whose class says more about the source
  * @param partition the partition that the provider reads, if it is Tidemark's provider for topics
@@ -66,14 +66,13 @@ public record AnySourceProvider<O, E>(
         ForeignStages.detach(source).thenApply(akka.stream.javadsl.Source::asScala));
   }
 
-  AnySourceProvider<O, E> withAttribute(Attributes.Attribute attribute, ExecutionContext executor) {
+  /** Returns a provider that transforms each source as soon as the original has created it. */
+  AnySourceProvider<O, E> mapSource(
+      UnaryOperator<Source<E, NotUsed>> change, ExecutionContext executor) {
     return new AnySourceProvider<>(
         original,
         partition,
-        offset ->
-            sourceFactory
-                .apply(offset)
-                .map(source -> source.addAttributes(Attributes.apply(attribute)), executor),
+        offset -> sourceFactory.apply(offset).map(change::apply, executor),
         offsetExtractor,
         creationTimeExtractor);
   }

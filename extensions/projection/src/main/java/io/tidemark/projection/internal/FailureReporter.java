@@ -6,18 +6,16 @@ import akka.persistence.query.DurableStateChange;
 import akka.projection.HandlerRecoveryStrategy;
 import akka.projection.ProjectionId;
 import akka.projection.StatusObserver;
+import akka.projection.internal.AtMostOnce;
 import akka.projection.internal.FlowHandlerStrategy;
 import akka.projection.internal.GroupedHandlerStrategy;
-import akka.projection.internal.HandlerStrategy;
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.internal.dispatch.FailureCauses;
-import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
-import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.function.Function;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -36,14 +34,14 @@ final class FailureReporter<E> extends StatusObserver<E> {
   private final StatusObserver<E> observer;
   private final BackgroundFailures failures;
   private final String instanceName;
-  private final Function<E, ?> offsetOf;
-  private final HandlerStrategy handlerStrategy;
+  private final ProjectionParts<?, E> projection;
 
   /**
-   * The oldest envelopes that have entered a flow and have not left it. Akka does not say at which
-   * envelope a flow has failed.
+   * The envelopes that the source has emitted and the handler has not finished, or the oldest of
+   * them and the newest. Akka does not say at which envelope a handler is stuck or a flow has
+   * failed.
    */
-  private final List<E> envelopesInFlow = new ArrayList<>();
+  private final List<E> pending = new ArrayList<>();
 
   /** What the status says at present, or null if the instance is not failing. */
   private @Nullable String reportedReason;
@@ -51,21 +49,20 @@ final class FailureReporter<E> extends StatusObserver<E> {
   /** The last exception of the handler, whose report names the event. */
   private @Nullable Throwable handlerFailure;
 
-  private int depositions;
+  /** The envelope at which the handler has failed, until the handler next succeeds. */
+  private @Nullable E failedEnvelope;
+
+  private boolean isStarting;
+  private boolean hasProgressed;
   private boolean isRestarting;
   private boolean isClosed;
 
   FailureReporter(
-      StatusObserver<E> observer,
-      BackgroundFailures failures,
-      ProjectionRecordId.Instance id,
-      Function<E, ?> offsetOf,
-      HandlerStrategy handlerStrategy) {
-    this.observer = observer;
+      ProjectionParts<?, E> projection, BackgroundFailures failures, String instanceName) {
+    this.observer = projection.statusObserver();
     this.failures = failures;
-    this.instanceName = id.describe();
-    this.offsetOf = offsetOf;
-    this.handlerStrategy = handlerStrategy;
+    this.instanceName = instanceName;
+    this.projection = projection;
   }
 
   /** Removes the failure from the status for good, because the instance has stopped. */
@@ -74,20 +71,44 @@ final class FailureReporter<E> extends StatusObserver<E> {
     isClosed = true;
   }
 
-  /** Reports that the handler has exceeded its time limit. Its next success clears the report. */
-  synchronized void reportStall(E envelope) {
-    E oldest = envelopesInFlow.isEmpty() ? envelope : envelopesInFlow.get(0);
-    warnOfStall(stallReason(describeInput(oldest)));
+  /** Returns whether the handler has failed since its last success. */
+  synchronized boolean hasFailed() {
+    return failedEnvelope != null;
   }
 
-  synchronized void reportStalledStart() {
-    warnOfStall(STALLED_START);
+  /** Returns whether the handler has finished or failed at an envelope since the previous call. */
+  synchronized boolean takeProgress() {
+    boolean result = hasProgressed;
+    hasProgressed = false;
+    return result;
   }
 
-  /** Withdraws that report, because there may be no event whose success would clear it. */
-  synchronized void clearStalledStart() {
-    if (STALLED_START.equals(reportedReason)) {
+  synchronized Optional<E> newestPendingEnvelope() {
+    return pending.isEmpty() ? Optional.empty() : Optional.of(pending.get(pending.size() - 1));
+  }
+
+  synchronized boolean isStarting() {
+    return isStarting;
+  }
+
+  /** Records whether the handler's {@code start} is running. */
+  synchronized void setStarting(boolean starting) {
+    isStarting = starting;
+    // There may be no event whose success would clear this report.
+    if (!starting && STALLED_START.equals(reportedReason)) {
       clearFailure();
+    }
+  }
+
+  /** Reports that the handler has exceeded its time limit. Its next success clears the report. */
+  synchronized void reportStall() {
+    if (pending.isEmpty()) {
+      warnOfStall(isStarting ? STALLED_START : stallReason("the events in its source provider"));
+    } else if (reportedReason != null && pending.get(0).equals(failedEnvelope)) {
+      // The handler is waiting for a retry, and its failure says more than its stall.
+      reportFailure(reportedReason);
+    } else {
+      warnOfStall(stallReason(describeInput(pending.get(0))));
     }
   }
 
@@ -107,7 +128,8 @@ final class FailureReporter<E> extends StatusObserver<E> {
   public void started(ProjectionId projectionId) {
     synchronized (this) {
       isRestarting = false;
-      envelopesInFlow.clear();
+      failedEnvelope = null;
+      pending.clear();
       if (reportedReason != null) {
         // If the cause has gone, there may be no event whose success would clear the report.
         failures.reportBriefly(instanceName, reportedReason);
@@ -122,6 +144,11 @@ final class FailureReporter<E> extends StatusObserver<E> {
     Throwable failure = FailureCauses.unwrap(cause);
     synchronized (this) {
       handlerFailure = failure;
+      failedEnvelope = envelope;
+      hasProgressed = true;
+      if (isAtMostOnce()) {
+        recordFinished(envelope);
+      }
       reportFailure("the handler fails at %s with %s".formatted(describeInput(envelope), failure));
     }
     observer.error(projectionId, envelope, cause, strategy);
@@ -132,11 +159,7 @@ final class FailureReporter<E> extends StatusObserver<E> {
     Throwable failure = FailureCauses.unwrap(cause);
     synchronized (this) {
       isRestarting = true;
-      boolean isReported = reportedReason != null && failure.equals(handlerFailure);
-      // Being deposed is a normal part of a failover. If it keeps happening, two projections may
-      // have the same ID.
-      boolean isNormal = ProjectionStore.isConflict(failure) && ++depositions <= 2;
-      if (!isReported && !isNormal) {
+      if (reportedReason == null || !failure.equals(handlerFailure)) {
         reportFailure(describeStreamFailure(failure));
       }
     }
@@ -148,44 +171,50 @@ final class FailureReporter<E> extends StatusObserver<E> {
    * that the flow had not finished.
    */
   private String describeStreamFailure(Throwable failure) {
-    if (envelopesInFlow.isEmpty()) {
+    if (pending.isEmpty() || !(projection.handlerStrategy() instanceof FlowHandlerStrategy<?>)) {
       return failure.toString();
     }
-    return "the flow fails at or after %s with %s"
-        .formatted(describe(envelopesInFlow.get(0)), failure);
+    return "the flow fails at or after %s with %s".formatted(describe(pending.get(0)), failure);
   }
 
-  private synchronized void recordEnteredFlow(E envelope) {
-    if (handlerStrategy instanceof FlowHandlerStrategy<?>
-        && envelopesInFlow.size() < MAX_TRACKED_ENVELOPES) {
-      envelopesInFlow.add(envelope);
+  private synchronized void recordPending(E envelope) {
+    if (pending.size() == MAX_TRACKED_ENVELOPES) {
+      pending.remove(MAX_TRACKED_ENVELOPES - 1);
     }
+    pending.add(envelope);
   }
 
   /**
-   * Forgets an envelope that has left the handler's flow, and all older envelopes. A flow keeps the
-   * order, so it must have filtered those out.
+   * Forgets an envelope and all older ones, which the handler must have skipped or filtered out.
    */
-  private synchronized void recordLeftFlow(E envelope) {
-    int index = envelopesInFlow.indexOf(envelope);
-    envelopesInFlow.subList(0, index < 0 ? envelopesInFlow.size() : index + 1).clear();
+  private synchronized void recordFinished(E envelope) {
+    hasProgressed = true;
+    pending.subList(0, pending.indexOf(envelope) + 1).clear();
+  }
+
+  private boolean isAtMostOnce() {
+    return projection.offsetStrategy() instanceof AtMostOnce;
   }
 
   @Override
   public void beforeProcess(ProjectionId projectionId, E envelope) {
-    recordEnteredFlow(envelope);
+    recordPending(envelope);
     observer.beforeProcess(projectionId, envelope);
   }
 
   @Override
   public void afterProcess(ProjectionId projectionId, E envelope) {
-    recordLeftFlow(envelope);
+    recordFinished(envelope);
     handleProgress(/* hasHandlerSucceeded= */ true);
     observer.afterProcess(projectionId, envelope);
   }
 
   @Override
   public void offsetProgress(ProjectionId projectionId, E envelope) {
+    // With atMostOnce, the offset is saved before the handler is called.
+    if (!isAtMostOnce()) {
+      recordFinished(envelope);
+    }
     handleProgress(/* hasHandlerSucceeded= */ false);
     observer.offsetProgress(projectionId, envelope);
   }
@@ -200,6 +229,7 @@ final class FailureReporter<E> extends StatusObserver<E> {
    * offset has advanced, the failure stays for a short time.
    */
   private synchronized void handleProgress(boolean hasHandlerSucceeded) {
+    failedEnvelope = hasHandlerSucceeded ? null : failedEnvelope;
     if (isRestarting || reportedReason == null) {
       return;
     }
@@ -227,7 +257,7 @@ final class FailureReporter<E> extends StatusObserver<E> {
   }
 
   private String describeInput(E firstEnvelope) {
-    boolean isGroup = handlerStrategy instanceof GroupedHandlerStrategy<?>;
+    boolean isGroup = projection.handlerStrategy() instanceof GroupedHandlerStrategy<?>;
     return (isGroup ? "the group that begins with " : "") + describe(firstEnvelope);
   }
 
@@ -247,7 +277,7 @@ final class FailureReporter<E> extends StatusObserver<E> {
               type.getMethod("sequenceNr").invoke(envelope),
               type.getMethod("persistenceId").invoke(envelope));
     } catch (ReflectiveOperationException notAnEvent) {
-      return "offset " + offsetOf.apply(envelope);
+      return "offset " + projection.provider().extractOffset(envelope);
     }
   }
 }

@@ -8,7 +8,6 @@ import akka.projection.ProjectionId;
 import io.tidemark.entities.JournalOffset;
 import io.tidemark.entities.internal.projection.JournalOffsetCodec;
 import io.tidemark.entities.internal.projection.ProjectionOffsets;
-import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
@@ -28,9 +27,10 @@ import java.util.function.UnaryOperator;
  * is thread-safe.
  *
  * <p>Offsets are stored in {@link ProjectionRecord}s, which are durable states in the replicated
- * journal. Normally each {@code ProjectionId} has one record. A projection by slices instead has
- * one record for each partition of the journal, so that its number of instances can change. This
- * class hides that difference from {@code ProjectionManagement} and from a starting instance.
+ * journal. Each {@code ProjectionId} has one record. The offset of a query is kept apart from it,
+ * in one record for a tag, or in one record for each partition of a query by slices, so that the
+ * number of instances can change. This class hides that difference from {@code
+ * ProjectionManagement} and from a starting instance.
  *
  * <p>Every change through this class raises the record's revision, so the next save of the {@link
  * OffsetWriter} that has written the record before is rejected.
@@ -71,25 +71,16 @@ final class InstanceOffsets {
    * revision of it, which fences its previous writer.
    */
   CompletionStage<StoredProjection> takeOver(UnaryOperator<ProjectionRecord> change) {
-    return store.call(it -> it.registerStart(id).thenCompose(done -> it.takeOver(id, change)));
+    return store.call(it -> it.register(List.of(id)).thenCompose(done -> it.takeOver(id, change)));
   }
 
-  /**
-   * Returns the ID of this projection's record for every partition of the journal, including the
-   * partitions that other instances read.
-   */
-  List<ProjectionRecordId.Slices> idsOfAllPartitions(Query query) {
-    return widenToAllSlices(query).partitions().stream()
-        .map(partition -> idOfPartition(query, partition))
-        .toList();
-  }
-
-  private static Query widenToAllSlices(Query query) {
-    return query.inSlices(0, StreamId.SLICES - 1);
-  }
-
-  private ProjectionRecordId.Slices idOfPartition(Query query, int partition) {
-    return new ProjectionRecordId.Slices(id.name(), query.inPartition(partition));
+  /** Returns the IDs of the records that hold this projection's offset in a query. */
+  List<ProjectionRecordId.Slices> idsOf(Query query) {
+    List<Query> parts =
+        query.isBySlices()
+            ? query.partitions().stream().map(query::inPartition).toList()
+            : List.of(query);
+    return parts.stream().map(part -> new ProjectionRecordId.Slices(id.name(), part)).toList();
   }
 
   /** Returns the query that the instance had when it last started, with its present slices. */
@@ -103,17 +94,9 @@ final class InstanceOffsets {
     return Optional.of(query);
   }
 
-  /**
-   * Returns the instance's stored offset, if it has one. For a projection by slices, the offset is
-   * assembled from the records of the instance's partitions.
-   */
+  /** Returns the instance's stored offset, if it has one. */
   CompletionStage<Optional<Object>> readOffset(ProjectionRecord instance) {
-    Optional<Query> query = queryOf(instance);
-    if (query.isEmpty() || !query.get().isBySlices()) {
-      return CompletableFuture.completedFuture(extractOffset(List.of(instance), query));
-    }
-    return Stages.traverse(query.get().partitions(), it -> read(idOfPartition(query.get(), it)))
-        .thenApply(partitions -> extractOffset(partitions, query));
+    return readOffset(instance, queryOf(instance));
   }
 
   /**
@@ -121,19 +104,17 @@ final class InstanceOffsets {
    * not say which slices it reads now, so it receives an offset that covers all slices.
    */
   CompletionStage<Optional<Object>> readOffsetForProvider(ProjectionRecord instance) {
-    return readOffset(instance)
-        .thenCompose(
-            offset -> {
-              if (offset.orElse(null) instanceof JournalOffset
-                  && instance.source() instanceof Query query
-                  && query.isBySlices()
-                  && !(provider.original() instanceof BySlicesSourceProvider)) {
-                return Stages.traverse(idsOfAllPartitions(query), this::read)
-                    .thenApply(
-                        all -> Optional.of(offsetAtPositionsOf(all, widenToAllSlices(query))));
-              }
-              return CompletableFuture.completedFuture(offset);
-            });
+    boolean knowsSlices = provider.original() instanceof BySlicesSourceProvider;
+    return readOffset(instance, queryOf(instance).map(it -> knowsSlices ? it : it.inAllSlices()));
+  }
+
+  private CompletionStage<Optional<Object>> readOffset(
+      ProjectionRecord instance, Optional<Query> query) {
+    if (query.isEmpty()) {
+      return CompletableFuture.completedFuture(serializer.deserialize(instance.offset()));
+    }
+    return Stages.traverse(idsOf(query.get()), this::read)
+        .thenApply(records -> extractOffset(records, query.get()));
   }
 
   /**
@@ -147,16 +128,16 @@ final class InstanceOffsets {
    * Returns the first serialized offset in the records, or else the offset at their partition
    * positions. The result is empty if no offset has been saved.
    */
-  private Optional<Object> extractOffset(List<ProjectionRecord> records, Optional<Query> query) {
+  private Optional<Object> extractOffset(List<ProjectionRecord> records, Query query) {
     for (ProjectionRecord record : records) {
       if (!record.offset().isEmpty()) {
         return serializer.deserialize(record.offset());
       }
     }
-    if (query.isEmpty() || records.stream().noneMatch(it -> it.phase() == Phase.SAVED)) {
+    if (records.stream().noneMatch(it -> it.phase() == Phase.SAVED)) {
       return Optional.empty();
     }
-    return Optional.of(offsetAtPositionsOf(records, query.get()));
+    return Optional.of(offsetAtPositionsOf(records, query));
   }
 
   /** Replaces the offset, or clears it if the argument is empty. */
@@ -180,18 +161,11 @@ final class InstanceOffsets {
   private CompletionStage<List<StoredProjection>> replaceQueryOffset(
       Query query, Optional<Object> offset) {
     offset.ifPresent(this::requireSupportedOffset);
-    if (!query.isBySlices()) {
-      return takeOver(offsetUpdate(offset, query)).thenApply(List::of);
-    }
     // Check the whole range first, so that an offset of too few slices changes no partition.
     offsetUpdate(offset, query);
     return Stages.traverse(
-        query.partitions(),
-        partition -> {
-          UnaryOperator<ProjectionRecord> change =
-              offsetUpdate(offset, query.inPartition(partition));
-          return store.call(it -> it.takeOver(idOfPartition(query, partition), change));
-        });
+        idsOf(query),
+        part -> store.call(it -> it.takeOver(part, offsetUpdate(offset, part.query()))));
   }
 
   /**

@@ -3,26 +3,22 @@ package io.tidemark.projection.internal;
 import akka.actor.Cancellable;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.entities.internal.journal.JournalStores;
-import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
 import io.tidemark.internal.entityjournal.projection.ProjectionBacklog;
-import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
+import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.readers.Registration;
-import io.tidemark.internal.readers.Registration.Instance;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
-import java.util.stream.IntStream;
 
 /**
  * Registers a projection in the journal that it reads, and keeps its compaction limits close to its
@@ -35,13 +31,13 @@ final class JournalRegistration {
   private static final Duration MAX_UPDATE_INTERVAL = Duration.ofMinutes(1);
 
   private final JournalStores journal;
-  private final ProjectionRecordId.Instance id;
+  private final ReaderId reader;
   private final Query query;
   private final Map<Integer, Long> knownLimits = new ConcurrentHashMap<>();
 
-  JournalRegistration(JournalStores journal, ProjectionRecordId.Instance id, Query query) {
+  JournalRegistration(JournalStores journal, String name, Query query) {
     this.journal = journal;
-    this.id = id;
+    this.reader = query.readerId(name);
     this.query = query;
   }
 
@@ -50,31 +46,21 @@ final class JournalRegistration {
    * may start much later. The stage fails if a different projection has the same name.
    */
   CompletionStage<?> register() {
-    List<String> resized =
-        journal.system().settings().config().getStringList(ReaderRegistry.RESIZED_SETTING);
-    Instance own =
-        new Instance(
-            id.key(), query.minSlice() + "-" + query.maxSlice(), resized.contains(id.name()));
-    CompletionStage<?> previous = CompletableFuture.completedFuture(null);
-    // If two conflicting instances start together, this order lets one of them win everywhere.
-    for (int next = 0; next < query.journal().partitions(); next++) {
-      int partition = next;
-      Instance instance = query.partitions().contains(partition) ? own : Instance.NONE;
-      previous = previous.thenCompose(done -> send(partition, instance, /* limit= */ 0));
-    }
-    return previous;
+    return sendToAllPartitions(query.partitions(), /* limit= */ 0);
   }
 
   /** Lets compaction proceed, because the projection's offsets do not say what it has read. */
   CompletionStage<?> stopTracking() {
-    List<Integer> partitions = IntStream.range(0, query.journal().partitions()).boxed().toList();
-    return Stages.traverse(partitions, it -> send(it, Instance.NONE, Registration.UNTRACKED));
+    return sendToAllPartitions(List.of(), Registration.UNTRACKED);
   }
 
-  private CompletionStage<JournalCommand.Result> send(
-      int partition, Instance instance, long limit) {
-    var command = new RegisterReader(query.readerId(id.name()), instance, limit);
-    return journal.call(started -> started.partitions().runCommand(partition, command));
+  private CompletionStage<?> sendToAllPartitions(List<Integer> starting, long limit) {
+    return Stages.traverse(
+        query.inAllSlices().partitions(),
+        partition -> {
+          var command = new RegisterReader(reader, starting.contains(partition), limit);
+          return journal.call(started -> started.partitions().runCommand(partition, command));
+        });
   }
 
   /**

@@ -1,10 +1,14 @@
 package io.tidemark.projection.internal;
 
 import akka.persistence.query.Offset;
+import akka.stream.KillSwitches;
+import akka.stream.SharedKillSwitch;
+import akka.stream.javadsl.Flow;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.JournalOffset;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.projection.ObservedElement;
 import io.tidemark.entities.internal.projection.QueryObserver;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
@@ -29,6 +33,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,20 +41,19 @@ import org.jspecify.annotations.Nullable;
  * fails or stops. This class is thread-safe.
  *
  * <p>An offset is stored in a {@link ProjectionRecord}, which is a durable state with a revision
- * number in the replicated journal. During a failover or a rolling deployment, two instances can
- * work on the same events. Before it reads an event, each writer therefore takes over its records
- * by writing their next revision, and afterwards replaces only the revisions that it has written
- * itself. The older instance fails at its next save, and after its restart it continues from what
- * is stored then.
+ * number in the replicated journal. During a failover, an instance that seems to have stopped can
+ * still work on the same events as its successor. Before it reads an event, each writer therefore
+ * takes over its records by writing their next revision, and afterwards replaces only the revisions
+ * that it has written itself. The older instance fails at its next save, and after its restart it
+ * continues from what is stored then.
  *
  * <p>Invariant: a saved offset is reached by processing every event since the offset that the same
  * writer found when it took over the record.
  */
 final class OffsetWriter implements QueryObserver {
   private final InstanceOffsets offsets;
-  private final CompletableFuture<Throwable> backgroundFailure = new CompletableFuture<>();
+  private final OffsetOwnership ownership;
   private final PerEntitySequencer writeSequencer = new PerEntitySequencer();
-  private final UnemittedProgress progress = new UnemittedProgress();
   private final AtomicReference<Query> attachedQuery = new AtomicReference<>();
 
   /** The records that this writer has taken over, as it has last written them. */
@@ -68,18 +72,17 @@ final class OffsetWriter implements QueryObserver {
   /** The registration for that query, or null until the query has started. */
   private volatile @Nullable JournalRegistration registration;
 
+  /** The progress of the query's latest run. A provider can restart its query. */
+  private volatile UnemittedProgress progress = new UnemittedProgress();
+
+  private volatile SharedKillSwitch queryEnd = KillSwitches.shared("query");
+  private volatile boolean isDrainingQuery;
+
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
-  OffsetWriter(InstanceOffsets offsets) {
+  OffsetWriter(InstanceOffsets offsets, OffsetOwnership ownership) {
     this.offsets = offsets;
-  }
-
-  /**
-   * Returns a stage that completes with the first failure of a save for which the projection's
-   * stream does not wait.
-   */
-  CompletionStage<Throwable> backgroundFailure() {
-    return backgroundFailure;
+    this.ownership = ownership;
   }
 
   /** Takes over the instance's record and reads its offset. Returns whether it is paused. */
@@ -89,18 +92,32 @@ final class OffsetWriter implements QueryObserver {
         .thenCompose(
             migrationRecord -> {
               migratedProgress = requireNotRetired(migrationRecord);
-              requireOpen();
-              return offsets.takeOver(this::initializeRecord);
+              return offsets.store.call(store -> store.register(List.of(offsets.id)));
             })
-        .thenCompose(
-            instance -> {
-              ownedRecords.put(instance.id(), instance);
-              return offsets.readOffsetForProvider(instance.record());
-            })
+        .thenCompose(listed -> takeOver(offsets.id, "", this::initializeRecord))
+        .thenCompose(offsets::readOffsetForProvider)
         .thenApply(
             offset -> {
               startOffset = offset.filter(this::mayPassToProvider);
               return instanceRecord().isPaused();
+            });
+  }
+
+  /** Fences the previous writer of a record, and returns the record with a change applied. */
+  private CompletionStage<ProjectionRecord> takeOver(
+      ProjectionRecordId id, String slices, UnaryOperator<ProjectionRecord> change) {
+    return ownership
+        .takeOver(
+            id,
+            slices,
+            old -> {
+              requireOpen();
+              return change.apply(requireNotRetired(old));
+            })
+        .thenApply(
+            stored -> {
+              ownedRecords.put(id, stored);
+              return stored.record();
             });
   }
 
@@ -110,7 +127,7 @@ final class OffsetWriter implements QueryObserver {
    * is known.
    */
   private ProjectionRecord initializeRecord(ProjectionRecord old) {
-    ProjectionRecord record = requireNotRetired(old);
+    ProjectionRecord record = old;
     if (old.phase() == Phase.NEW && !migratedProgress.offset().isEmpty()) {
       record = old.withProgress(Phase.SAVED, List.of(), migratedProgress.offset());
     }
@@ -141,7 +158,7 @@ final class OffsetWriter implements QueryObserver {
         && !migratedQuery.journal().equals(previousQuery.journal())) {
       return false;
     }
-    return !previousQuery.isBySlices() || offset instanceof JournalOffset;
+    return offset instanceof JournalOffset;
   }
 
   /** Returns the offset for the source provider, once {@link #open} has completed. */
@@ -246,83 +263,99 @@ final class OffsetWriter implements QueryObserver {
     if (registration != null) {
       return CompletableFuture.completedFuture(null);
     }
-    var created = new JournalRegistration(journal, offsets.id, startingQuery);
+    var created = new JournalRegistration(journal, offsets.id.name(), startingQuery);
     boolean hasRun = instanceRecord().source().equals(startingQuery);
     return (hasRun ? CompletableFuture.completedFuture(null) : created.register())
         .thenRun(
             () -> {
               registration = created;
-              closed.thenRun(
-                  created.followSavedOffsets(() -> List.copyOf(ownedRecords.values()))::cancel);
+              closed.thenRun(created.followSavedOffsets(this::trackingRecords)::cancel);
             });
   }
 
   /**
    * Stores where the query begins in each partition, and returns the records with those positions.
-   * A query by slices first takes over the record of each of its partitions.
    */
   private CompletionStage<List<ProjectionRecord>> storeStartPositions(
       Query startingQuery, QueryStart start) {
-    requireOpen();
-    if (!startingQuery.isBySlices()) {
-      return start
-          .withStartPositions(instanceRecord(), startingQuery)
-          .thenCompose(record -> write(offsets.id, record))
-          .thenApply(List::of);
+    // List all partitions, so that the lag also counts instances that never start.
+    CompletionStage<?> takenOver =
+        offsets.store.call(store -> store.register(offsets.idsOf(startingQuery.inAllSlices())));
+    List<ProjectionRecordId.Slices> ids = offsets.idsOf(startingQuery);
+    String slices = startingQuery.minSlice() + "-" + startingQuery.maxSlice();
+    // If two conflicting instances start together, this order lets one of them win everywhere.
+    for (ProjectionRecordId id : ids) {
+      takenOver = takenOver.thenCompose(done -> takeOver(id, slices, this::withOffsetOfInstance));
     }
-    // Register all partitions, so that the lag also counts instances that never start.
-    List<ProjectionRecordId.Slices> allPartitionIds = offsets.idsOfAllPartitions(startingQuery);
-    List<ProjectionRecordId.Slices> ownPartitionIds =
-        startingQuery.partitions().stream().map(allPartitionIds::get).toList();
     ProjectionRecord instance =
         instanceRecord()
             .withSource(startingQuery)
             .withProgress(Phase.STARTED, List.of(), List.of());
-    return offsets
-        .store
-        .call(store -> store.register(allPartitionIds))
-        .thenCompose(done -> Stages.traverse(ownPartitionIds, id -> takeOverPartition(id, start)))
+    return takenOver
+        .thenCompose(
+            done ->
+                Stages.traverse(
+                    ids,
+                    id ->
+                        start
+                            .withStartPositions(requireOwned(id).record(), id.query())
+                            .thenCompose(record -> write(id, record))))
         .thenCompose(records -> write(offsets.id, instance).thenApply(written -> records));
   }
 
   /**
-   * Fences the previous writer of one partition's record, and stores where the query begins in that
-   * partition.
+   * Applies an offset that an operator or a finite query has stored before this query was known.
    */
-  private CompletionStage<ProjectionRecord> takeOverPartition(
-      ProjectionRecordId.Slices id, QueryStart start) {
-    requireOpen();
-    return offsets
-        .store
-        .call(store -> store.takeOver(id, this::requireNotRetired))
-        .thenCompose(
-            partition -> {
-              ownedRecords.put(id, partition);
-              // An operator may have set the offset before the instance's query was known.
-              boolean wasReset = instanceRecord().phase() == Phase.RESET;
-              ProjectionRecord record =
-                  wasReset ? instanceRecord().withPaused(false) : partition.record();
-              return start.withStartPositions(record, id.query());
-            })
-        .thenCompose(record -> write(id, record));
+  private ProjectionRecord withOffsetOfInstance(ProjectionRecord record) {
+    ProjectionRecord instance = instanceRecord();
+    boolean hasOffset = instance.phase() == Phase.RESET || !instance.offset().isEmpty();
+    return hasOffset ? record.withProgress(Phase.RESET, List.of(), instance.offset()) : record;
   }
 
   @Override
-  public void handleEmitted(Offset offset) {
-    progress.recordEmitted(offset);
+  public <T> Flow<ObservedElement<T>, T, ?> observeElements() {
+    progress = new UnemittedProgress();
+    queryEnd = KillSwitches.shared("query");
+    isDrainingQuery = false;
+    return Flow.fromGraph(queryEnd.<ObservedElement<T>>flow()).mapConcat(this::observe);
   }
 
-  @Override
-  public void handleAdvanced(Offset offset) {
-    if (progress.recordAdvanced(offset)) {
-      runInOrder(this::saveUnemittedProgress)
-          .whenComplete(
-              (done, failure) -> {
-                if (failure != null) {
-                  backgroundFailure.complete(FailureCauses.unwrap(failure));
-                }
+  private <T> List<T> observe(ObservedElement<T> observed) {
+    T element = observed.element();
+    if (element != null) {
+      progress.recordEmitted(observed.offset());
+      return List.of(element);
+    }
+    if (progress.recordAdvanced(observed.offset())) {
+      saveUnemittedProgress()
+          .exceptionally(
+              failure -> {
+                queryEnd.abort(FailureCauses.unwrap(failure));
+                return null;
               });
     }
+    return List.of();
+  }
+
+  /** Returns whether the query has emitted an element whose offset is expected, but not saved. */
+  boolean awaitsOffset() {
+    return progress.hasUnprocessedElement() && instanceRecord().source() instanceof Query;
+  }
+
+  /** Completes the query, so that the source provider passes on whatever it still holds. */
+  void drainQuery() {
+    isDrainingQuery = true;
+    queryEnd.shutdown();
+  }
+
+  boolean isDrainingQuery() {
+    return isDrainingQuery;
+  }
+
+  /** Saves the offset of a drained query. Call it only when the whole stream has completed. */
+  CompletionStage<Void> saveDrainedQuery() {
+    progress.recordFilteredOut();
+    return saveUnemittedProgress();
   }
 
   /**
@@ -330,10 +363,12 @@ final class OffsetWriter implements QueryObserver {
    * an element since.
    */
   private CompletionStage<Void> saveUnemittedProgress() {
-    return progress
-        .takeOffsetToSave()
-        .map(offset -> savePositions(offset, /* isAfterElement= */ false))
-        .orElseGet(() -> CompletableFuture.completedFuture(null));
+    return runInOrder(
+        () ->
+            progress
+                .takeOffsetToSave()
+                .map(offset -> savePositions(offset, /* isAfterElement= */ false))
+                .orElseGet(() -> CompletableFuture.completedFuture(null)));
   }
 
   /** Saves the offset of an element that the projection has processed. */
@@ -355,9 +390,8 @@ final class OffsetWriter implements QueryObserver {
    */
   private CompletionStage<Void> savePositions(Offset offset, boolean isAfterElement) {
     List<Position> reached = offsets.codec.positionsOf(offset, requireStartedQuery());
-    List<StoredProjection> records =
-        ownedRecords.values().stream().filter(it -> it.trackedQuery().isPresent()).toList();
-    return Stages.traverse(records, record -> advanceRecord(record, reached, isAfterElement))
+    return Stages.traverse(
+            trackingRecords(), record -> advanceRecord(record, reached, isAfterElement))
         .thenApply(written -> null);
   }
 
@@ -402,17 +436,14 @@ final class OffsetWriter implements QueryObserver {
                 offsets.serializer.serialize(offset, instanceRecord().offset()));
     // Positions in a query will not advance any more, so neither the lag nor compaction may use
     // them.
-    List<ProjectionRecordId> partitions =
-        ownedRecords.values().stream()
-            .filter(it -> !it.id().equals(offsets.id) && it.trackedQuery().isPresent())
-            .map(StoredProjection::id)
-            .toList();
+    List<StoredProjection> tracking = trackingRecords();
     JournalRegistration tracked = registration;
     boolean endsTracking = instanceRecord().source() instanceof Query;
     return (tracked != null && endsTracking
             ? tracked.stopTracking()
             : CompletableFuture.completedFuture(null))
-        .thenCompose(released -> Stages.traverse(partitions, id -> write(id, ProjectionRecord.NEW)))
+        .thenCompose(
+            released -> Stages.traverse(tracking, it -> write(it.id(), ProjectionRecord.NEW)))
         .thenCompose(written -> write(offsets.id, record))
         .thenApply(written -> null);
   }
@@ -445,7 +476,7 @@ final class OffsetWriter implements QueryObserver {
   private JournalException takenOverException() {
     return new JournalException(
         ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-        "%s has not saved its offset, because another instance has taken it over. It restarts from the stored offset. This is normal during a failover or a deployment; otherwise, check that no two instances have the same ID or overlapping slices"
+        "%s has not saved its offset, because another instance has taken it over. It restarts from the stored offset. This can happen during a failover; otherwise, check that no two instances have the same ID or overlapping slices"
             .formatted(offsets.id.describe()));
   }
 
@@ -470,6 +501,11 @@ final class OffsetWriter implements QueryObserver {
       throw new IllegalStateException(id + " must be taken over before it is used");
     }
     return stored;
+  }
+
+  /** Returns the records that hold this writer's positions in the query. */
+  private List<StoredProjection> trackingRecords() {
+    return ownedRecords.values().stream().filter(it -> it.trackedQuery().isPresent()).toList();
   }
 
   private ProjectionRecord instanceRecord() {

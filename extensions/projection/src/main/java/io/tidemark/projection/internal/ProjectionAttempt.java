@@ -1,18 +1,23 @@
 package io.tidemark.projection.internal;
 
+import static akka.projection.OffsetVerification.verificationSuccess;
+import static io.tidemark.entities.internal.handler.EventHandlerRunner.HANDLER_TIME_LIMIT;
+
 import akka.Done;
 import akka.actor.typed.ActorSystem;
 import akka.event.Logging;
 import akka.event.LoggingAdapter;
 import akka.projection.ProjectionId;
 import akka.projection.RunningProjection;
-import akka.projection.StatusObserver;
 import akka.projection.internal.AtMostOnce;
 import akka.projection.internal.InternalProjectionState;
 import akka.projection.internal.ProjectionSettings;
+import akka.stream.Attributes;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.dispatch.FailureCauses;
+import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import scala.Option;
 import scala.concurrent.ExecutionContext;
@@ -26,46 +31,85 @@ import scala.jdk.javaapi.OptionConverters;
  *
  * <p>Each attempt has its own {@link OffsetWriter}, so that a late save of a failed attempt is
  * rejected like that of any other deposed instance.
+ *
+ * <p>Akka saves no offset for an event that a source provider or a flow has filtered out, so the
+ * projection would lag and finally expire. From outside, such an event looks like one at which the
+ * stream is stuck. After a long silence, the attempt therefore <em>drains</em> the stream by
+ * completing its input. If the stream completes, it holds nothing any more, and the offset can be
+ * saved. If it does not, it is reported as stalled.
  */
 final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
+  static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
+
   private final ActorSystem<?> system;
+  private final ProjectionParts<O, E> projection;
   private final InstanceOffsets offsets;
   private final OffsetWriter writer;
-  private final HandlerMonitor<E> monitor;
-  private final boolean isAtMostOnce;
+  private final FailureReporter<E> reporter;
+  private Duration silence = Duration.ZERO;
+  private volatile boolean isDrainingHandler;
 
   ProjectionAttempt(
       ActorSystem<?> system,
       ProjectionParts<O, E> projection,
       InstanceOffsets offsets,
       OffsetWriter writer,
-      HandlerMonitor<E> monitor,
-      StatusObserver<E> observer) {
+      FailureReporter<E> reporter) {
     super(
         projection.projectionId(),
-        projection.provider().withAttribute(writer, system.executionContext()),
+        projection
+            .provider()
+            .mapSource(
+                source -> {
+                  // Akka asks for the source once the handler has started.
+                  reporter.setStarting(false);
+                  return source.addAttributes(Attributes.apply(writer));
+                },
+                system.executionContext()),
         projection.offsetStrategy(),
-        monitor.observe(projection.handlerStrategy()),
-        observer,
+        projection.handlerStrategy(),
+        reporter,
         ProjectionSettings.apply(system));
     this.system = system;
+    this.projection = projection;
     this.offsets = offsets;
     this.writer = writer;
-    this.monitor = monitor;
-    this.isAtMostOnce = projection.offsetStrategy() instanceof AtMostOnce;
-    writer.backgroundFailure().thenAccept(failure -> killSwitch().abort(failure));
+    this.reporter = reporter;
   }
 
-  /** Reports a stuck handler, and drains a flow that may have filtered its last envelope out. */
-  void checkHandler() {
-    monitor.checkForStall();
-    if (monitor.checkForSilentFlow()) {
+  /** Drains a stream that has been silent for too long, and reports it if it stays silent. */
+  synchronized void checkProgress() {
+    boolean isHandlerBusy = reporter.newestPendingEnvelope().isPresent();
+    boolean isWaiting = isHandlerBusy || reporter.isStarting() || writer.awaitsOffset();
+    silence = reporter.takeProgress() || !isWaiting ? Duration.ZERO : silence.plus(CHECK_INTERVAL);
+    if (silence.compareTo(HANDLER_TIME_LIMIT.plus(projection.batchingDelay())) <= 0) {
+      return;
+    }
+    if (isDraining() || reporter.isStarting()) {
+      reporter.reportStall();
+    } else if (isHandlerBusy) {
+      isDrainingHandler = true;
       killSwitch().shutdown();
+    } else {
+      writer.drainQuery();
     }
   }
 
   boolean isDraining() {
-    return monitor.isDraining();
+    return isDrainingHandler || writer.isDrainingQuery();
+  }
+
+  /** Saves the offset of whatever was filtered out, after the drained stream has completed. */
+  CompletionStage<Void> saveDrained() {
+    if (!isDrainingHandler) {
+      return writer.saveDrainedQuery();
+    }
+    return reporter
+        .newestPendingEnvelope()
+        .map(projection.provider()::extractOffset)
+        .filter(offset -> projection.provider().verifyOffset(offset).equals(verificationSuccess()))
+        .map(writer::save)
+        .orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 
   /** Completes the stream after the elements in progress, and ends the handler's retries. */
@@ -73,7 +117,7 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
     killSwitch().shutdown();
     writer.close();
     // An abort would keep an event from the handler although its offset has already been saved.
-    if (!isAtMostOnce) {
+    if (!(projection.offsetStrategy() instanceof AtMostOnce)) {
       abort().tryFailure(RunningProjection.AbortProjectionException$.MODULE$);
     }
   }
@@ -89,18 +133,17 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
         offsets
             .read(offsets.id)
             .thenCompose(
-                instance -> {
-                  if (instance.isPaused()) {
-                    return offsets
-                        .store
-                        .call(it -> it.registerStart(offsets.id))
-                        .thenApply(listed -> true);
-                  }
-                  return Services.of(Node.of(system))
-                      .whenSideEffectsAllowed()
-                      .thenCompose(released -> writer.open());
-                })
-            .thenApply(isPaused -> isPaused));
+                instance ->
+                    instance.isPaused()
+                        ? CompletableFuture.completedFuture(true)
+                        : Services.of(Node.of(system))
+                            .whenSideEffectsAllowed()
+                            .thenCompose(released -> writer.open()))
+            .thenApply(
+                isPaused -> {
+                  reporter.setStarting(!isPaused);
+                  return isPaused;
+                }));
   }
 
   @Override
@@ -112,7 +155,7 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
   @Override
   public Future<Done> saveOffset(ProjectionId projectionId, O offset) {
     // With retryAndSkip, Akka takes the abort for the last failed retry, and skips the event.
-    if (abort().isCompleted() && monitor.hasFailed()) {
+    if (abort().isCompleted() && reporter.hasFailed()) {
       return abort().future();
     }
     return toScala(writer.save(offset).thenApply(saved -> Done.getInstance()));

@@ -1,13 +1,15 @@
 package io.tidemark.projection.internal;
 
-import static io.tidemark.entities.internal.handler.EventHandlerRunner.HANDLER_TIME_LIMIT;
 import static io.tidemark.projection.internal.ProjectionAttempt.toScala;
 
 import akka.Done;
 import akka.NotUsed;
 import akka.actor.Cancellable;
 import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.Behaviors;
 import akka.japi.pf.PFBuilder;
 import akka.projection.RunningProjection;
 import akka.projection.RunningProjectionManagement;
@@ -23,6 +25,7 @@ import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
@@ -54,20 +57,23 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
   private @Nullable Cancellable shutdownTask;
   private boolean isStopped;
 
+  /** Lives for as long as this instance runs, so that its successors can ask whether it does. */
+  private @Nullable ActorRef<Done> presence;
+
   ProjectionInstance(ActorSystem<?> system, ProjectionParts<O, E> projection) {
     this.system = system;
     this.projection = projection;
     this.offsets = new InstanceOffsets(system, projection.projectionId(), projection.provider());
     this.reporter =
-        new FailureReporter<>(
-            projection.statusObserver(),
-            BackgroundFailures.get(system),
-            offsets.id,
-            projection.provider()::extractOffset,
-            projection.handlerStrategy());
+        new FailureReporter<>(projection, BackgroundFailures.get(system), offsets.id.describe());
   }
 
   synchronized void start() {
+    presence =
+        system.systemActorOf(
+            Behaviors.receiveMessage(stop -> Behaviors.stopped()),
+            "tidemark-projection-" + UUID.randomUUID(),
+            Props.empty());
     CoordinatedShutdown shutdown = CoordinatedShutdown.get(system);
     shutdownTask =
         shutdown.addCancellableTask(
@@ -81,21 +87,38 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
             .restartBackoff()
             .orElseGet(() -> ProjectionSettings.apply(system).restartBackoff());
     ForeignStages.detach(
-        RestartSource.onFailuresWithBackoff(backoff, this::attemptsUntilFailure)
-            .via(restartKillSwitch.flow())
-            .run(system));
+            RestartSource.onFailuresWithBackoff(backoff, this::attemptsUntilFailure)
+                .via(restartKillSwitch.flow())
+                .run(system))
+        .whenComplete((done, failure) -> stopPresence());
   }
 
-  /** Runs an attempt, and a further one without a backoff whenever a flow has been drained. */
+  private synchronized void stopPresence() {
+    if (presence != null) {
+      presence.tell(Done.done());
+      presence = null;
+    }
+  }
+
+  /** Runs an attempt, and a further one without a backoff whenever a stream has been drained. */
   private Source<Done, ?> attemptsUntilFailure() {
     return Source.single(true)
         .concat(Source.repeat(false))
-        .takeWhile(isFirst -> isFirst || wasDrained())
-        .flatMapConcat(isFirst -> attemptUnlessStopped());
+        .takeWhile(isFirst -> isFirst || drainedAttempt().isPresent())
+        .flatMapConcat(
+            isFirst ->
+                attemptUnlessStopped().concatLazy(Source.lazyCompletionStage(this::saveDrained)));
   }
 
-  private synchronized boolean wasDrained() {
-    return !isStopped && attempt != null && attempt.isDraining();
+  /** Returns the last attempt if it was drained. A stop completes it too, but proves nothing. */
+  private synchronized Optional<ProjectionAttempt<O, E>> drainedAttempt() {
+    return Optional.ofNullable(attempt).filter(it -> !isStopped && it.isDraining());
+  }
+
+  private CompletionStage<Done> saveDrained() {
+    return drainedAttempt()
+        .map(it -> it.saveDrained().thenApply(saved -> Done.done()))
+        .orElseGet(() -> CompletableFuture.completedFuture(Done.done()));
   }
 
   private synchronized Source<Done, ?> attemptUnlessStopped() {
@@ -113,9 +136,11 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
 
   /** Returns the stream of one attempt, which must be materialized once. */
   synchronized akka.stream.scaladsl.Source<Done, Future<Done>> newAttempt() {
-    OffsetWriter writer = new OffsetWriter(offsets);
-    HandlerMonitor<E> monitor = new HandlerMonitor<>(reporter);
-    var started = new ProjectionAttempt<>(system, projection, offsets, writer, monitor, reporter);
+    String actorPath =
+        presence == null ? "" : presence.path().toStringWithAddress(system.address());
+    OffsetWriter writer =
+        new OffsetWriter(offsets, new OffsetOwnership(system, offsets, actorPath));
+    var started = new ProjectionAttempt<>(system, projection, offsets, writer, reporter);
     attempt = started;
     akka.stream.scaladsl.Source<Done, Future<Done>> stream;
     try {
@@ -131,13 +156,13 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
     attemptEnded = ended;
     return stream.mapMaterializedValue(
         termination -> {
-          Runnable check = started::checkHandler;
+          Runnable check = started::checkProgress;
           Cancellable stallChecks =
               system
                   .scheduler()
                   .scheduleWithFixedDelay(
-                      HANDLER_TIME_LIMIT,
-                      HANDLER_TIME_LIMIT,
+                      ProjectionAttempt.CHECK_INTERVAL,
+                      ProjectionAttempt.CHECK_INTERVAL,
                       FatalFailureMonitor.get(system).failNodeOnError(check),
                       system.executionContext());
           termination.onComplete(
@@ -177,6 +202,8 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
 
   private synchronized CompletableFuture<Done> stopStream() {
     isStopped = true;
+    // A handler that blocks the stop must not keep the successor from starting.
+    stopPresence();
     if (attempt != null) {
       attempt.stop();
     }

@@ -2,7 +2,6 @@ package io.tidemark.projection.internal;
 
 import akka.persistence.query.Offset;
 import io.tidemark.internal.entityjournal.IndexKey;
-import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
@@ -72,19 +71,21 @@ final class QueryStart {
     if (record.phase() != Phase.RESET
         && migratedProgress.source() instanceof Query migratedQuery
         && migratedQuery.journal().equals(query.journal())) {
-      // The read model lacks the migrated events of a tag or entity type that it had not read.
       List<IndexKey> selections = migratedProgress.migratedSelections();
-      boolean hadRead = selections.isEmpty() || selections.contains(query.selection());
-      List<Position> migratedPositions =
-          query.partitions().stream()
-              .map(
-                  it ->
-                      hadRead
-                          ? migratedProgress.positionIn(it).orElseThrow()
-                          : new Position(it, LogPosition.START, 0))
-              .toList();
-      return CompletableFuture.completedFuture(
-          current.withProgress(Phase.SAVED, migratedPositions, List.of()));
+      // The read model lacks the migrated events of a tag or entity type that it had not read.
+      if (selections.contains(query.selection())) {
+        List<Position> positions =
+            query.partitions().stream()
+                .flatMap(it -> migratedProgress.positionIn(it).stream())
+                .toList();
+        return CompletableFuture.completedFuture(
+            current.withProgress(Phase.SAVED, positions, List.of()));
+      }
+      if (selections.stream().anyMatch(it -> it.by() != query.selection().by())) {
+        throw new IllegalArgumentException(
+            "%s has changed between tags and slices in a journal migration, so it would skip or repeat some of %s. Give it a new name"
+                .formatted(offsets.id.describe(), query.describe()));
+      }
     }
     Offset start =
         (Offset) offsets.serializer.deserialize(record.offset()).orElse(defaultStartOf(record));

@@ -22,8 +22,6 @@ final class UnemittedProgress {
   /** How far the query has advanced since its last element, until that offset is released. */
   private @Nullable Offset unemittedOffset;
 
-  private boolean isSaveRequested;
-
   /**
    * Records that the query has emitted an element, beyond which no offset may be saved until the
    * element is processed.
@@ -38,18 +36,19 @@ final class UnemittedProgress {
    * must schedule a save, which gets its offset from {@link #takeOffsetToSave}.
    */
   synchronized boolean recordAdvanced(Offset offset) {
+    boolean isSaveScheduled = unemittedOffset != null;
     unemittedOffset = offset;
-    if (unprocessedOffset != null || isSaveRequested) {
-      return false;
-    }
-    isSaveRequested = true;
-    return true;
+    return unprocessedOffset == null && !isSaveScheduled;
   }
 
-  /** Returns the offset to save, unless the query has emitted an element in the meantime. */
-  synchronized Optional<Offset> takeOffsetToSave() {
-    isSaveRequested = false;
-    return releaseUnemittedOffset();
+  synchronized boolean hasUnprocessedElement() {
+    return unprocessedOffset != null;
+  }
+
+  /** Records that the elements that have not been processed so far were filtered out. */
+  synchronized void recordFilteredOut() {
+    unemittedOffset = unemittedOffset == null ? unprocessedOffset : unemittedOffset;
+    unprocessedOffset = null;
   }
 
   /**
@@ -60,14 +59,14 @@ final class UnemittedProgress {
     if (offset.equals(unprocessedOffset)) {
       unprocessedOffset = null;
     }
-    return releaseUnemittedOffset().orElse(offset);
+    return takeOffsetToSave().orElse(offset);
   }
 
   /**
    * Removes and returns the offset that the query has reached without an element, if all earlier
    * elements have been processed.
    */
-  private Optional<Offset> releaseUnemittedOffset() {
+  synchronized Optional<Offset> takeOffsetToSave() {
     if (unprocessedOffset != null) {
       return Optional.empty();
     }

@@ -5,6 +5,7 @@
  * types as Akka's own stores. {@link ProjectionDefinition} is what the factories return. Running it
  * creates a {@link ProjectionInstance}, which answers {@code ProjectionManagement} through {@link
  * InstanceOffsets}, and starts a new {@link ProjectionAttempt} after each failure. Each attempt
- * saves its progress through an {@link OffsetWriter} of its own.
+ * saves its progress through an {@link OffsetWriter} of its own, which takes the offsets over if
+ * {@link OffsetOwnership} permits that.
  */
 package io.tidemark.projection.internal;

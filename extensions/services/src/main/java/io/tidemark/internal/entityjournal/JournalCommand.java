@@ -113,8 +113,11 @@ public sealed interface JournalCommand {
   /**
    * Registers an outbox or a projection, or raises the offset below which it has processed
    * everything. Log compaction keeps the events from that offset on.
+   *
+   * @param isNewInstance whether a projection's instance begins to read this partition, in which
+   *     case compaction waits again for a reader whose progress had become unknown
    */
-  record RegisterReader(ReaderId reader, Registration.Instance instance, long limit)
+  record RegisterReader(ReaderId reader, boolean isNewInstance, long limit)
       implements JournalCommand {
     /** Returns whether this command or a scan has failed because the reader must not read. */
     public static boolean isRefusal(Throwable failure) {
@@ -238,7 +241,7 @@ public sealed interface JournalCommand {
       withDeadline.command().write(out.writeVarlong(5).writeVarlong(withDeadline.deadlineMs()));
     } else if (this instanceof RegisterReader request) {
       ReaderId.write(out.writeVarlong(3), request.reader());
-      Registration.Instance.write(out, request.instance()).writeVarlong(request.limit());
+      out.writeVarlong(request.isNewInstance() ? 1 : 0).writeVarlong(request.limit());
     } else if (this instanceof SetReaderStatus change) {
       out.writeVarlong(6).writeString(change.name()).writeString(change.status().name());
     } else if (this instanceof SetClosed change) {
@@ -277,8 +280,7 @@ public sealed interface JournalCommand {
                       new Entry(
                           it.readVarlong(), it.readVarlong(), it.readVarlong(), it.readBytes())));
       case 2 -> new Purge(in.readString(), in.readString(), in.readVarlong() != 0);
-      case 3 ->
-          new RegisterReader(ReaderId.read(in), Registration.Instance.read(in), in.readVarlong());
+      case 3 -> new RegisterReader(ReaderId.read(in), in.readVarlong() != 0, in.readVarlong());
       case 4 -> new Recover(in.readString());
       case 6 -> new SetReaderStatus(in.readString(), Registration.Status.valueOf(in.readString()));
       case 7 -> new SetClosed(in.readVarlong() != 0);

@@ -1,10 +1,11 @@
 package io.tidemark.internal.readers;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryAccount;
-import io.tidemark.internal.readers.Registration.Instance;
 import io.tidemark.internal.readers.Registration.Status;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
@@ -28,12 +29,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReaderRegistry {
   public static final String MAX_WAIT_SETTING = "tidemark.max-reader-wait";
-  public static final String RESIZED_SETTING = "tidemark.resized-projections";
 
   /** The default of the maximum wait, for tests and simulations. */
   public static final Duration DEFAULT_MAX_WAIT = Duration.ofDays(7);
 
   private static final int MAX_READERS = 1_000;
+
+  /** Limits the registrations including the retired ones, which keep their names unusable. */
+  private static final int MAX_REGISTRATIONS = 10_000;
+
   private static final int MAX_NAME_CHARS = 1_000;
 
   /** The times of deletions are known to within one of this many parts of the maximum wait. */
@@ -52,6 +56,9 @@ public final class ReaderRegistry {
 
   /** Since when readers have been able to catch up under this leader, or −1 if that is unknown. */
   private long availableSinceMs = -1;
+
+  /** How far the record timestamps were ahead of the monotonic clock at the last check. */
+  private long clockDifferenceMs;
 
   /**
    * Creates an empty registry.
@@ -92,25 +99,25 @@ public final class ReaderRegistry {
   }
 
   /** Returns why the leader must not {@link #register} a reader, or null if it may. */
-  public @Nullable String refusalOf(ReaderId id, Instance instance) {
+  public @Nullable String refusalOf(ReaderId id) {
     for (Registration other : latest.values()) {
-      String refusal =
-          other.id().name().equals(id.name()) ? conflictWith(other, id, instance) : null;
+      String refusal = other.id().name().equals(id.name()) ? conflictWith(other, id) : null;
       if (refusal != null) {
         return refusal;
       }
     }
-    if ((id.name() + id.selection() + instance.key()).length() > MAX_NAME_CHARS
-        || (!latest.containsKey(id) && countUnretired() >= MAX_READERS)) {
-      return ("%s cannot start, because a topic can have at most %s outboxes and projections, whose"
-              + " name, key and tag have up to %s characters. Retire those that you no longer need")
-          .formatted(id.name(), MAX_READERS, MAX_NAME_CHARS);
+    if ((id.name() + id.selection()).length() > MAX_NAME_CHARS
+        || (!latest.containsKey(id) && usedRatio() >= 1)) {
+      return ("%s cannot start, because a topic can have at most %s outboxes and projections, or %s"
+              + " including the retired ones, whose name and tag have up to %s characters. Retire"
+              + " those that you no longer need")
+          .formatted(id.name(), MAX_READERS, MAX_REGISTRATIONS, MAX_NAME_CHARS);
     }
     return null;
   }
 
   /** Returns why a registration with the same name excludes a reader, or null if it does not. */
-  private static @Nullable String conflictWith(Registration other, ReaderId id, Instance instance) {
+  private static @Nullable String conflictWith(Registration other, ReaderId id) {
     if (!other.id().equals(id) && other.status() != Status.RETIRED) {
       if (id.isByTag() && other.id().isByTag()) {
         return null;
@@ -118,30 +125,12 @@ public final class ReaderRegistry {
       return "%s has read %s, so it would skip or repeat some of %s. Give it a new name"
           .formatted(id.name(), other.id().selection(), id.selection());
     }
-    if (other.status() != Status.ACTIVE
-        || other.instances().isEmpty()
-        || instance.equals(Instance.NONE)) {
-      return other.refusal();
-    }
-    // Slices that have read the partition before need no declaration, so that a rollback works.
-    Instance known = other.findWithSlicesOf(instance);
-    if (known == null && !instance.isResized()) {
-      return ("%s has read the slices %s, so an instance for the slices %s would share that"
-              + " progress. Give each projection its own name. If you have changed the number of"
-              + " instances, add the projection's name to %s")
-          .formatted(
-              id.name(), other.instances().get(0).slices(), instance.slices(), RESIZED_SETTING);
-    }
-    if (known != null && !known.key().equals(instance.key())) {
-      return ("%s already reads the same events with the key '%s', so the key '%s' would share its"
-              + " progress. Give each projection its own name, and keep the keys of its instances")
-          .formatted(id.name(), known.key(), instance.key());
-    }
-    return null;
+    return other.refusal();
   }
 
-  private long countUnretired() {
-    return latest.values().stream().filter(it -> it.status() != Status.RETIRED).count();
+  private double usedRatio() {
+    long unretired = latest.values().stream().filter(it -> it.status() != Status.RETIRED).count();
+    return Math.max((double) unretired / MAX_READERS, (double) latest.size() / MAX_REGISTRATIONS);
   }
 
   /**
@@ -149,15 +138,14 @@ public final class ReaderRegistry {
    * limit, which decreases only when a new instance starts for a reader that was {@link
    * Registration#UNTRACKED}.
    */
-  public long register(ReaderId id, Instance instance, long limit) {
+  public long register(ReaderId id, boolean isNewInstance, long limit) {
     Registration old = latest.get(id);
-    if (old == null || (old.limit() == Registration.UNTRACKED && !instance.equals(Instance.NONE))) {
+    if (old == null || (old.limit() == Registration.UNTRACKED && isNewInstance)) {
       ReplicatedStateLog leaderLog = requireLog();
       old =
-          new Registration(
-              id, List.of(), limit, leaderLog.nextOffset(), leaderLog.timestamp(), Status.ACTIVE);
+          new Registration(id, limit, leaderLog.nextOffset(), leaderLog.timestamp(), Status.ACTIVE);
     }
-    Registration next = old.withProgress(instance, Math.max(old.limit(), limit));
+    Registration next = old.withLimit(Math.max(old.limit(), limit));
     store(next);
     return next.limit();
   }
@@ -179,16 +167,21 @@ public final class ReaderRegistry {
 
   /** Expires the readers for which compaction has waited too long, if this replica leads. */
   public void handleTimePassed(MemoryAccount capacity) {
-    capacity.report(CapacityLimit.OUTBOXES, (double) countUnretired() / MAX_READERS);
+    capacity.report(CapacityLimit.OUTBOXES, usedRatio());
     if (latest.isEmpty()) {
       return;
     }
-    // After a long outage or a restore, the readers first get some time to catch up.
+    // After a long outage, a restore or a jump of the cluster's time, a deletion seems to have
+    // waited
+    // although no reader had a chance to pass it. The readers first get some time to catch up.
+    long catchUpMs = maxWaitMs / PERIODS_PER_WAIT;
     long nowMs = requireLog().timestamp();
-    if (availableSinceMs < 0 || context.pausesSideEffects()) {
+    long jumpMs = nowMs - NANOSECONDS.toMillis(context.nowNanos()) - clockDifferenceMs;
+    clockDifferenceMs += jumpMs;
+    if (availableSinceMs < 0 || context.pausesSideEffects() || Math.abs(jumpMs) > catchUpMs) {
       availableSinceMs = nowMs;
     }
-    if (nowMs - availableSinceMs > maxWaitMs / PERIODS_PER_WAIT) {
+    if (nowMs - availableSinceMs > catchUpMs) {
       for (Registration reader : List.copyOf(latest.values())) {
         if (waitedMs(reader, nowMs) >= maxWaitMs) {
           context.warn(

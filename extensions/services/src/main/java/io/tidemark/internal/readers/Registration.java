@@ -3,15 +3,11 @@ package io.tidemark.internal.readers;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;
-import java.util.ArrayList;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
  * What a partition stores in its log about one outbox or projection.
  *
- * @param instances one instance of a projection for each range of slices that has read the
- *     partition
  * @param limit the compaction limit: the offset below which the reader has processed everything, or
  *     {@link #UNTRACKED}
  * @param beganAt the end of the log when the reader registered. Only later purges leave it their
@@ -20,12 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     which compaction can have waited for it
  */
 public record Registration(
-    ReaderId id,
-    List<Instance> instances,
-    long limit,
-    long beganAt,
-    long activeSinceMs,
-    Status status) {
+    ReaderId id, long limit, long beganAt, long activeSinceMs, Status status) {
 
   /** The limit of a reader whose progress is unknown, so that compaction cannot wait for it. */
   public static final long UNTRACKED = Long.MAX_VALUE;
@@ -37,27 +28,6 @@ public record Registration(
     EXPIRED,
     /** The reader's name can never be used again. */
     RETIRED
-  }
-
-  /**
-   * An instance of a projection that reads the partition.
-   *
-   * @param slices the instance's range of slices, such as {@code 0-255}
-   * @param isResized whether the application has declared that the number of instances changes
-   */
-  public record Instance(String key, String slices, boolean isResized) {
-    /** Stands for an outbox, and for a request that leaves the stored instances as they are. */
-    public static final Instance NONE = new Instance("", "", /* isResized= */ false);
-
-    public static FieldWriter write(FieldWriter out, Instance instance) {
-      return out.writeString(instance.key)
-          .writeString(instance.slices)
-          .writeVarlong(instance.isResized ? 1 : 0);
-    }
-
-    public static Instance read(FieldReader in) {
-      return new Instance(in.readString(), in.readString(), in.readVarlong() != 0);
-    }
   }
 
   /** Returns why the reader must not read, or null if it may. */
@@ -75,31 +45,18 @@ public record Registration(
     };
   }
 
-  /** Returns the registered instance that has the same slices, or null if there is none. */
-  @Nullable Instance findWithSlicesOf(Instance instance) {
-    return instances.stream()
-        .filter(it -> it.slices.equals(instance.slices))
-        .findAny()
-        .orElse(null);
-  }
-
-  Registration withProgress(Instance instance, long newLimit) {
-    List<Instance> all = new ArrayList<>(instances);
-    if (!instance.equals(Instance.NONE) && findWithSlicesOf(instance) == null) {
-      all.add(instance);
-    }
-    return new Registration(id, List.copyOf(all), newLimit, beganAt, activeSinceMs, status);
+  Registration withLimit(long newLimit) {
+    return new Registration(id, newLimit, beganAt, activeSinceMs, status);
   }
 
   Registration withStatus(Status newStatus, long nowMs) {
     long newLimit = newStatus == Status.RETIRED ? UNTRACKED : limit;
-    return new Registration(id, instances, newLimit, beganAt, nowMs, newStatus);
+    return new Registration(id, newLimit, beganAt, nowMs, newStatus);
   }
 
   /** Encodes the registration. The limit comes first, because clients read only that field. */
   public ByteBuffer encode() {
     return ReaderId.write(new FieldWriter().writeVarlong(limit), id)
-        .writeList(instances, Instance::write)
         .writeVarlong(beganAt)
         .writeVarlong(activeSinceMs)
         .writeString(status.name())
@@ -111,7 +68,6 @@ public record Registration(
     long limit = in.readVarlong();
     return new Registration(
         ReaderId.read(in),
-        in.readList(Instance::read),
         limit,
         in.readVarlong(),
         in.readVarlong(),

@@ -10,7 +10,6 @@ import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
 import io.tidemark.internal.entityjournal.JournalCommand.SetReaderStatus;
 import io.tidemark.internal.readers.ReaderId;
-import io.tidemark.internal.readers.Registration.Instance;
 import io.tidemark.internal.readers.Registration.Status;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -167,7 +166,7 @@ class RandomReadersTest {
               ? IndexKey.type(StreamId.Kind.EVENTS, "Cart")
               : IndexKey.tag(StreamId.Kind.EVENTS, "tag");
       Reader reader = new Reader("projection/" + readers.size(), selection, partition);
-      partition.run(new RegisterReader(reader.id, Instance.NONE, 0));
+      partition.run(new RegisterReader(reader.id, /* isNewInstance= */ false, 0));
       readers.add(reader);
     }
 
@@ -201,7 +200,7 @@ class RandomReadersTest {
       }
       if (random.nextBoolean()) {
         reader.limit = reader.savedPosition;
-        partition.run(new RegisterReader(reader.id, Instance.NONE, reader.limit));
+        partition.run(new RegisterReader(reader.id, /* isNewInstance= */ false, reader.limit));
       }
     }
 

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** One journal partition with the real state, a log in memory, a clock, and a simple compactor. */
@@ -42,6 +43,10 @@ final class ReaderModel {
   private long sequenceNr;
   JournalState state;
   long nowMs = 1;
+
+  /** How far the wall clock is ahead of the monotonic clock. */
+  long clockErrorMs;
+
   boolean isRestoring;
 
   ReaderModel() {
@@ -150,13 +155,14 @@ final class ReaderModel {
                   case "diskFullReason", "warn", "endGroup" -> null;
                   case "nextOffset" -> endOffset();
                   case "appliedOffset" -> applied;
-                  case "nowNanos", "timestamp" -> nowMs;
+                  case "nowNanos" -> TimeUnit.MILLISECONDS.toNanos(nowMs);
+                  case "timestamp" -> nowMs + clockErrorMs;
                   case "append" -> {
                     long offset = endOffset();
                     log.add(
                         new Record(
                             offset,
-                            nowMs,
+                            nowMs + clockErrorMs,
                             (ByteBuffer) args[0],
                             (ByteBuffer) args[1],
                             (List<Header>) args[2]));

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
 import io.tidemark.internal.entityjournal.JournalCommand.SetReaderStatus;
 import io.tidemark.internal.readers.Registration;
-import io.tidemark.internal.readers.Registration.Instance;
 import io.tidemark.internal.readers.Registration.Status;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class ReaderRegistrationTest {
@@ -18,13 +18,8 @@ class ReaderRegistrationTest {
 
   private final ReaderModel partition = new ReaderModel();
 
-  private void register(IndexKey selection, String key, String slices) {
-    partition.run(
-        new RegisterReader(selection.readerId(NAME), new Instance(key, slices, false), 0));
-  }
-
-  private void resize(String key, String slices) {
-    partition.run(new RegisterReader(CARTS.readerId(NAME), new Instance(key, slices, true), 0));
+  private void register(IndexKey selection) {
+    partition.run(new RegisterReader(selection.readerId(NAME), /* isNewInstance= */ true, 0));
   }
 
   private static IndexKey tag(String tag) {
@@ -41,50 +36,29 @@ class ReaderRegistrationTest {
 
   @Test
   void a_name_may_have_several_tags_but_cannot_move_from_tags_to_slices() {
-    register(tag("a"), "a", "0-1023");
-    register(tag("b"), "b", "0-1023");
+    register(tag("a"));
+    register(tag("b"));
 
-    assertThatThrownBy(() -> register(CARTS, "0", "0-255"))
-        .hasMessageContaining("has read events/tag/a");
-  }
-
-  @Test
-  void a_second_key_with_the_same_slices_is_refused() {
-    register(CARTS, "mail", "0-1023");
-
-    assertThatThrownBy(() -> register(CARTS, "sms", "0-1023"))
-        .hasMessageContaining("with the key 'mail'");
-  }
-
-  @Test
-  void new_slices_are_refused_unless_declared_but_a_rollback_needs_no_declaration() {
-    register(CARTS, "0", "0-1023");
-    assertThatThrownBy(() -> register(CARTS, "0", "0-511"))
-        .hasMessageContainingAll("0-1023", "0-511", "tidemark.resized-projections");
-
-    resize("0", "0-511");
-    partition.restart(/* fromCheckpoint= */ true);
-
-    register(CARTS, "0", "0-1023");
-    register(CARTS, "0", "0-511");
-    assertThatThrownBy(() -> register(CARTS, "0", "0-255")).hasMessageContaining("0-255");
+    assertThatThrownBy(() -> register(CARTS)).hasMessageContaining("has read events/tag/a");
   }
 
   @Test
   void a_retired_name_cannot_register_with_a_new_tag() {
-    register(tag("a"), "a", "0-1023");
+    register(tag("a"));
     partition.run(new SetReaderStatus(NAME, Status.RETIRED));
     partition.run(new SetReaderStatus(NAME, Status.ACTIVE));
 
-    assertThatThrownBy(() -> register(tag("b"), "b", "0-1023")).hasMessageContaining("retired");
+    assertThatThrownBy(() -> register(tag("b"))).hasMessageContaining("retired");
   }
 
   @Test
   void a_projection_with_offsets_of_its_own_kind_stays_untracked_when_another_instance_starts() {
-    register(CARTS, "0", "0-511");
-    partition.run(new RegisterReader(CARTS.readerId(NAME), Instance.NONE, Registration.UNTRACKED));
+    register(CARTS);
+    partition.run(
+        new RegisterReader(
+            CARTS.readerId(NAME), /* isNewInstance= */ false, Registration.UNTRACKED));
 
-    partition.run(new RegisterReader(CARTS.readerId(NAME), Instance.NONE, 0));
+    partition.run(new RegisterReader(CARTS.readerId(NAME), /* isNewInstance= */ false, 0));
     partition.write("Cart|1");
     partition.delete("Cart|1");
 
@@ -93,7 +67,7 @@ class ReaderRegistrationTest {
 
   @Test
   void a_stopped_reader_neither_limits_compaction_nor_expires_while_nothing_is_deleted() {
-    register(CARTS, "0", "0-1023");
+    register(CARTS);
     partition.write("Cart|1");
 
     partition.advanceTime(10 * MAX_WAIT_MS);
@@ -104,7 +78,7 @@ class ReaderRegistrationTest {
 
   @Test
   void a_reader_is_reported_while_a_deletion_waits_and_fails_after_the_maximum_wait() {
-    register(CARTS, "0", "0-1023");
+    register(CARTS);
     partition.write("Cart|1");
     long deletion = partition.delete("Cart|1");
 
@@ -119,7 +93,7 @@ class ReaderRegistrationTest {
 
   @Test
   void a_reader_does_not_expire_during_a_restore_or_directly_after_a_long_outage() {
-    register(CARTS, "0", "0-1023");
+    register(CARTS);
     partition.write("Cart|1");
     long deletion = partition.delete("Cart|1");
 
@@ -129,5 +103,35 @@ class ReaderRegistrationTest {
     partition.advanceTime(MAX_WAIT_MS);
 
     assertThat(compactionLimit()).isEqualTo(deletion);
+  }
+
+  @Test
+  void a_reader_gets_time_to_catch_up_after_the_clock_has_jumped_beyond_the_maximum_wait() {
+    register(CARTS);
+    partition.advanceTime(MAX_WAIT_MS);
+    partition.write("Cart|1");
+    long deletion = partition.delete("Cart|1");
+
+    partition.clockErrorMs = 2 * MAX_WAIT_MS;
+    partition.advanceTime(1);
+
+    assertThat(compactionLimit()).isEqualTo(deletion);
+    partition.advanceTime(MAX_WAIT_MS / 50);
+    assertThatThrownBy(this::read).hasMessageContaining("has fallen behind");
+  }
+
+  @Test
+  @Tag("long")
+  void retired_registrations_make_room_for_new_readers_only_up_to_a_limit() {
+    for (int name = 0; name < 20; name++) {
+      for (int tag = 0; tag < 500; tag++) {
+        partition.run(
+            new RegisterReader(
+                tag("t" + tag).readerId(NAME + name), /* isNewInstance= */ false, 0));
+      }
+      partition.run(new SetReaderStatus(NAME + name, Status.RETIRED));
+    }
+
+    assertThatThrownBy(() -> register(CARTS)).hasMessageContaining("10000 including the retired");
   }
 }

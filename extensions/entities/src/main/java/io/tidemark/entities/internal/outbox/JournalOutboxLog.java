@@ -14,7 +14,6 @@ import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.readers.ReaderId;
-import io.tidemark.internal.readers.Registration;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -59,7 +58,7 @@ public record JournalOutboxLog(JournalStores stores, String name, ReaderId reade
                     .runCommand(
                         partition,
                         new JournalCommand.RegisterReader(
-                            reader, Registration.Instance.NONE, offset)))
+                            reader, /* isNewInstance= */ false, offset)))
         .thenApplyAsync(JournalCommand.Result::compactionLimit, system().executionContext());
   }
 

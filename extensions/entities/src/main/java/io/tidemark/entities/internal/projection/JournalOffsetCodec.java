@@ -2,33 +2,26 @@ package io.tidemark.entities.internal.projection;
 
 import akka.actor.typed.ActorSystem;
 import akka.persistence.query.Offset;
-import akka.serialization.SerializerWithStringManifest;
+import akka.serialization.Serialization;
+import akka.serialization.SerializationExtension;
 import io.tidemark.entities.internal.query.QueryPosition;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
-import java.io.NotSerializableException;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import scala.collection.immutable.List$;
-import scala.reflect.ClassTag;
 
 /**
  * Converts between a {@code JournalOffset} and the positions in its partitions. The offset's
  * contents are not part of the API, so the conversion goes through its serializer.
  */
 public final class JournalOffsetCodec {
-  private final SerializerWithStringManifest serializer;
+  private static final int SERIALIZER_ID = 77;
+  private static final String MANIFEST = "1";
+
+  private final Serialization serialization;
 
   public JournalOffsetCodec(ActorSystem<?> system) {
-    this.serializer =
-        system
-            .dynamicAccess()
-            .<SerializerWithStringManifest>createInstanceFor(
-                "io.tidemark.entities.JournalOffsetSerializer",
-                List$.MODULE$.empty(),
-                ClassTag.apply(SerializerWithStringManifest.class))
-            .get();
+    this.serialization = SerializationExtension.get(system);
   }
 
   /**
@@ -37,7 +30,7 @@ public final class JournalOffsetCodec {
    * @throws IllegalArgumentException if the offset does not cover all slices of the query
    */
   public List<Position> positionsOf(Object journalOffset, Query query) {
-    return QueryPosition.fromBytes(ByteBuffer.wrap(serializer.toBinary(journalOffset)))
+    return QueryPosition.fromBytes(ByteBuffer.wrap(serialization.serialize(journalOffset).get()))
         .narrowedTo(query.journal(), query.minSlice(), query.maxSlice())
         .startPositions()
         .entrySet()
@@ -57,11 +50,7 @@ public final class JournalOffsetCodec {
       queryPosition =
           queryPosition.withPosition(position.partition(), position.next(), position.emitted());
     }
-    try {
-      return (Offset)
-          serializer.fromBinary(queryPosition.toBytes(), serializer.manifest(queryPosition));
-    } catch (NotSerializableException e) {
-      throw new UncheckedIOException(e);
-    }
+    return (Offset)
+        serialization.deserialize(queryPosition.toBytes(), SERIALIZER_ID, MANIFEST).get();
   }
 }

@@ -2,6 +2,7 @@ package io.tidemark.entities.internal.projection;
 
 import akka.persistence.query.Offset;
 import akka.stream.Attributes;
+import akka.stream.javadsl.Flow;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import java.util.concurrent.CompletionStage;
@@ -37,12 +38,9 @@ public interface QueryObserver extends Attributes.Attribute {
       Offset requested,
       Function<Offset, CompletionStage<Offset>> resolve);
 
-  /** Reports that the query is emitting an element with this offset. */
-  void handleEmitted(Offset offset);
-
   /**
-   * Reports that the query has advanced to this offset without emitting another element, for
-   * example because an event adapter has dropped an event.
+   * Returns the last stage of the query, which notes how far the query has come and removes the
+   * placeholders. The observer can also complete the query there.
    */
-  void handleAdvanced(Offset offset);
+  <T> Flow<ObservedElement<T>, T, ?> observeElements();
 }

@@ -157,11 +157,11 @@ final class MachineOutboxCompactionLimits {
 
   /** Registers an outbox or raises its limit, and returns the resulting limit. */
   private long register(String outbox, long limit) {
-    String refusal = readers.refusalOf(idOf(outbox), Registration.Instance.NONE);
+    String refusal = readers.refusalOf(idOf(outbox));
     if (refusal != null) {
       throw new MachineFailure(ErrorCode.INVALID_CONFIG, refusal);
     }
-    return readers.register(idOf(outbox), Registration.Instance.NONE, limit);
+    return readers.register(idOf(outbox), /* isNewInstance= */ false, limit);
   }
 
   /** Returns the offset at which a restarted outbox must continue publishing. */

@@ -15,7 +15,6 @@ import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.readers.ReaderId;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -43,7 +42,7 @@ class ReaderWaitTest {
     ReaderId reader = IndexKey.type(StreamId.Kind.EVENTS, "Cart").readerId("outbox/forgotten");
 
     journal
-        .runCommand(0, new RegisterReader(reader, Registration.Instance.NONE, 0))
+        .runCommand(0, new RegisterReader(reader, /* isNewInstance= */ false, 0))
         .thenCompose(
             done ->
                 events.append("Cart|1", 0, List.of(events.encodeWrite("Cart|1", List.of(event)))))

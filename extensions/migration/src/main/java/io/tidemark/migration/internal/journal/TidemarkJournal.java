@@ -153,13 +153,16 @@ public final class TidemarkJournal implements StoredJournal {
    * Returns, by name, whether each outbox and projection has processed all the events that the last
    * call of {@link #readFingerprints} found.
    */
-  public Map<String, Boolean> checkProjectionsCaughtUp(Predicate<String> isCopied) {
-    Map<String, Boolean> caughtUpByName =
-        outboxes.checkCaughtUp(
+  public Map<String, ProjectionProgress> checkProjectionsCaughtUp(Predicate<String> isCopied) {
+    Map<String, ProjectionProgress> caughtUpByName = projectionOffsets().checkCaughtUp(isCopied);
+    outboxes
+        .checkCaughtUp(
             stores.journal(),
             isCopied,
-            group -> await(journalStores -> journalStores.client().admin().describeGroup(group)));
-    caughtUpByName.putAll(projectionOffsets().checkCaughtUp(isCopied));
+            group -> await(journalStores -> journalStores.client().admin().describeGroup(group)))
+        .forEach(
+            (name, isCaughtUp) ->
+                caughtUpByName.put(name, new ProjectionProgress(isCaughtUp, List.of())));
     return caughtUpByName;
   }
 

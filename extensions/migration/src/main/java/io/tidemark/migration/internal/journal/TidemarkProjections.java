@@ -19,10 +19,8 @@ import io.tidemark.internal.entityjournal.projection.StoredProjection;
 import io.tidemark.internal.protocol.OperationKind;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
@@ -41,31 +39,20 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
   /**
    * Returns, by name, whether each projection of this journal has processed all copied entities.
    */
-  Map<String, Boolean> checkCaughtUp(Predicate<String> isCopied) {
+  Map<String, ProjectionProgress> checkCaughtUp(Predicate<String> isCopied) {
     ProjectionBacklog backlog = new ProjectionBacklog(journal);
-    Map<String, Boolean> result = new TreeMap<>();
-    for (StoredProjection projection : readTrackedRecords()) {
-      boolean isBehind = await(backlog.isBehind(projection, isCopied));
-      result.merge(projection.id().name(), !isBehind, Boolean::logicalAnd);
+    List<StoredProjection> records = new ArrayList<>(readRecordsIfNotDefault());
+    records.addAll(await(ProjectionOffsets.get(system).list()));
+    Map<String, ProjectionProgress> result = new TreeMap<>();
+    for (StoredProjection stored : records.stream().filter(backlog::isSourceOf).toList()) {
+      boolean isBehind = await(backlog.isBehind(stored, isCopied));
+      List<IndexKey> selection = List.of(stored.trackedQuery().orElseThrow().selection());
+      result.merge(
+          stored.id().name(),
+          new ProjectionProgress(!isBehind, selection),
+          ProjectionProgress::and);
     }
     return result;
-  }
-
-  /** Returns, by name, the tags or entity types that each projection has read in this journal. */
-  public Map<String, Set<IndexKey>> selections() {
-    Map<String, Set<IndexKey>> selections = new HashMap<>();
-    for (StoredProjection projection : readTrackedRecords()) {
-      selections
-          .computeIfAbsent(projection.id().name(), name -> new HashSet<>())
-          .add(projection.trackedQuery().orElseThrow().selection());
-    }
-    return selections;
-  }
-
-  private List<StoredProjection> readTrackedRecords() {
-    List<StoredProjection> projections = new ArrayList<>(readRecordsIfNotDefault());
-    projections.addAll(await(ProjectionOffsets.get(system).list()));
-    return projections.stream().filter(new ProjectionBacklog(journal)::isSourceOf).toList();
   }
 
   /**
@@ -98,35 +85,29 @@ public record TidemarkProjections(ActorSystem<?> system, JournalPartitions journ
   /**
    * Lets projections continue in this journal, which must hold nothing but the finished copy.
    *
-   * @param names the projections for which to store where they begin
-   * @param keepingReadModel those that begin after the copied events. The others begin before them
-   * @param selections what each projection had read, if the source says so
+   * @param selections the tags or entity types in which each projection begins after the copied
+   *     events. In all others, it begins like a new projection
    * @param portable records that do not depend on the journal. They do not replace an offset that a
    *     projection has already stored in Tidemark
    */
   public void carryOver(
-      Set<String> names,
-      Set<String> keepingReadModel,
-      Map<String, Set<IndexKey>> selections,
-      Map<ProjectionRecordId, ProjectionRecord> portable) {
+      Map<String, List<IndexKey>> selections, Map<ProjectionRecordId, ProjectionRecord> portable) {
     Query allEvents =
         new Query(journal.journal(), IndexKey.all(StreamId.Kind.EVENTS), 0, StreamId.SLICES - 1);
     List<Position> endPositions =
         allEvents.partitions().stream().map(this::readEndPosition).toList();
-    List<Position> startPositions =
-        allEvents.partitions().stream().map(it -> new Position(it, LogPosition.START, 0)).toList();
     Map<ProjectionRecordId, ProjectionRecord> records = new HashMap<>(portable);
-    for (String name : names) {
-      List<Position> positions = keepingReadModel.contains(name) ? endPositions : startPositions;
+    for (String name : selections.keySet()) {
       records.put(
           new ProjectionRecordId.Migrated(name),
           new ProjectionRecord(
               allEvents,
               Phase.SAVED,
               /* isPaused= */ false,
-              positions,
+              endPositions,
               List.of(),
-              List.copyOf(selections.getOrDefault(name, Set.of()))));
+              selections.get(name),
+              List.of()));
     }
     if (records.isEmpty()) {
       return;

@@ -11,6 +11,7 @@ import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.MigrationErrors;
 import io.tidemark.migration.internal.journal.PersistencePluginClient;
+import io.tidemark.migration.internal.journal.ProjectionProgress;
 import io.tidemark.migration.internal.journal.ResultCursor;
 import io.tidemark.migration.internal.sql.SqlDatabase.Update;
 import java.nio.ByteBuffer;
@@ -200,7 +201,7 @@ public final class JdbcJournal extends SqlJournal {
   }
 
   @Override
-  public Map<String, Boolean> checkProjectionsCaughtUp() {
+  public Map<String, ProjectionProgress> checkProjectionsCaughtUp() {
     return new JdbcProjectionOffsets(journal, tags, states).checkCaughtUp(config);
   }
 

@@ -1,10 +1,13 @@
 package io.tidemark.migration.internal.sql;
 
 import com.typesafe.config.Config;
+import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
-import java.util.Collection;
+import io.tidemark.migration.internal.journal.ProjectionProgress;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -19,34 +22,49 @@ import java.util.stream.Stream;
  * <p>It compares each stored offset with the last offset of the projection's tag. The offset store
  * does not record the tag, but by convention it is the projection's key. If the key matches no tag
  * in the journal, even when the numbers in both are ignored, the event at the stored offset shows
- * which tags the projection might read, and it must have reached the end of each. If there is no
- * such event, it must have reached the end of all tags.
+ * the tag, provided that it has only one. A projection whose tag remains unknown is left out, so
+ * the migration refuses to carry it over.
  */
 record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable states) {
   private record InstanceOffset(String name, String key, long offset) {}
 
   /** Returns, by name, whether each projection has reached the last offset of all its tags. */
-  Map<String, Boolean> checkCaughtUp(Config config) {
-    Map<String, List<InstanceOffset>> byName =
-        projectionTables(config)
-            .map(ProjectionTables::offsetTable)
-            .distinct()
-            .flatMap(
-                table ->
-                    PluginTable.find(journal.database(), table, Map.of())
-                        .select(
-                            "select projection_name, projection_key, current_offset from {table} where manifest = 'SEQ'",
-                            row ->
-                                new InstanceOffset(
-                                    row.getString(1),
-                                    row.getString(2),
-                                    Long.parseLong(row.getString(3))))
-                        .toList()
-                        .stream())
-            .collect(Collectors.groupingBy(InstanceOffset::name));
-    Map<String, Long> lastOffsets = byName.isEmpty() ? Map.of() : readLastOffsetsByTag();
-    Map<String, Boolean> result = new TreeMap<>();
-    byName.forEach((name, instances) -> result.put(name, isCaughtUp(instances, lastOffsets)));
+  Map<String, ProjectionProgress> checkCaughtUp(Config config) {
+    List<InstanceOffset> instances = new ArrayList<>();
+    for (String table : projectionTables(config).map(ProjectionTables::offsetTable).toList()) {
+      PluginTable.find(journal.database(), table, Map.of())
+          .select(
+              "select projection_name, projection_key, current_offset from {table} where manifest = 'SEQ'",
+              row ->
+                  new InstanceOffset(
+                      row.getString(1), row.getString(2), Long.parseLong(row.getString(3))))
+          .forEach(instances::add);
+    }
+    Map<String, Long> lastOffsets = instances.isEmpty() ? Map.of() : readLastOffsetsByTag();
+    Set<String> patterns = tagPatternsOf(lastOffsets.keySet());
+    Map<String, Map<String, Long>> byName = new HashMap<>();
+    Set<String> unknown = new HashSet<>();
+    for (InstanceOffset instance : instances) {
+      List<String> candidates =
+          patterns.contains(tagPatternOf(instance.key()))
+              ? List.of(instance.key())
+              : tagsAt(instance.offset());
+      if (candidates.size() == 1) {
+        byName
+            .computeIfAbsent(instance.name(), name -> new HashMap<>())
+            .merge(candidates.get(0), instance.offset(), Math::min);
+      } else {
+        unknown.add(instance.name());
+      }
+    }
+    byName.keySet().removeAll(unknown);
+    Map<String, ProjectionProgress> result = new TreeMap<>();
+    byName.forEach(
+        (name, byTag) ->
+            result.put(
+                name,
+                ProjectionProgress.inDatabase(
+                    isCaughtUp(byTag, lastOffsets), IndexKey.Attribute.TAG, byTag.keySet())));
     return result;
   }
 
@@ -103,18 +121,8 @@ record JdbcProjectionOffsets(PluginTable journal, PluginTable tags, PluginTable 
    * Returns whether a projection's instances have reached the last offset of every tag that they
    * might read.
    */
-  private boolean isCaughtUp(List<InstanceOffset> instances, Map<String, Long> lastOffsets) {
-    Set<String> journalPatterns = tagPatternsOf(lastOffsets.keySet());
-    Map<String, Long> processedOffsets = new HashMap<>();
-    for (InstanceOffset instance : instances) {
-      Collection<String> candidateTags =
-          journalPatterns.contains(tagPatternOf(instance.key()))
-              ? List.of(instance.key())
-              : tagsAt(instance.offset());
-      for (String tag : candidateTags.isEmpty() ? lastOffsets.keySet() : candidateTags) {
-        processedOffsets.merge(tag, instance.offset(), Math::min);
-      }
-    }
+  private static boolean isCaughtUp(
+      Map<String, Long> processedOffsets, Map<String, Long> lastOffsets) {
     // An instance that has processed nothing has no stored offset. So if a projection reads
     // "carts-1", assume that it must also read "carts-2".
     Set<String> projectionPatterns = tagPatternsOf(processedOffsets.keySet());

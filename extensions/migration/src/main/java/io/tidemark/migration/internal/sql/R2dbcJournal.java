@@ -14,6 +14,7 @@ import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.MigrationErrors;
 import io.tidemark.migration.internal.journal.PersistencePluginClient;
+import io.tidemark.migration.internal.journal.ProjectionProgress;
 import io.tidemark.migration.internal.journal.ResultCursor;
 import io.tidemark.migration.internal.sql.SqlDatabase.Update;
 import java.net.URLDecoder;
@@ -191,7 +192,7 @@ public final class R2dbcJournal extends SqlJournal {
   }
 
   @Override
-  public Map<String, Boolean> checkProjectionsCaughtUp() {
+  public Map<String, ProjectionProgress> checkProjectionsCaughtUp() {
     return projectionOffsets().checkCaughtUp(journal, stateTables());
   }
 

@@ -2,9 +2,11 @@ package io.tidemark.migration.internal.sql;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
+import io.tidemark.migration.internal.journal.ProjectionProgress;
 import io.tidemark.migration.internal.journal.ResultCursor;
 import java.sql.Timestamp;
 import java.time.Duration;
@@ -66,6 +68,8 @@ final class R2dbcProjectionOffsets {
     }
   }
 
+  private record EntityOffset(String projectionName, String persistenceId, long sequenceNr) {}
+
   private final PluginTable offsets;
   private final Duration timeWindow;
   private final Config storeConfig;
@@ -101,17 +105,37 @@ final class R2dbcProjectionOffsets {
   }
 
   /** Returns, by name, whether each projection has processed all changes of its entity types. */
-  Map<String, Boolean> checkCaughtUp(PluginTable journal, List<PluginTable> states) {
-    Map<String, Boolean> result = new TreeMap<>();
+  Map<String, ProjectionProgress> checkCaughtUp(PluginTable journal, List<PluginTable> states) {
+    Map<String, Map<String, Long>> byName = new HashMap<>();
     offsets
-        .select("select distinct projection_name from {table}", row -> row.getString(1))
+        .select(
+            "select projection_name, persistence_id, max(seq_nr) from {table} group by projection_name, persistence_id",
+            row -> new EntityOffset(row.getString(1), row.getString(2), row.getLong(3)))
         .forEach(
-            name ->
-                result.put(
-                    name,
-                    isCaughtUp(name, journal, "seq_nr", "filter (where not deleted)")
-                        && states.stream().allMatch(it -> isCaughtUp(name, it, "revision", ""))));
+            it ->
+                byName
+                    .computeIfAbsent(it.projectionName(), name -> new HashMap<>())
+                    .put(it.persistenceId(), it.sequenceNr()));
+    Map<String, ProjectionProgress> result = new TreeMap<>();
+    byName.forEach(
+        (name, processed) -> {
+          boolean isCaughtUp =
+              isCaughtUp(name, processed, journal, "seq_nr", "filter (where not deleted)")
+                  && states.stream()
+                      .allMatch(it -> isCaughtUp(name, processed, it, "revision", ""));
+          result.put(
+              name,
+              ProjectionProgress.inDatabase(
+                  isCaughtUp, IndexKey.Attribute.TYPE, entityTypesOf(processed)));
+        });
     return result;
+  }
+
+  private static List<String> entityTypesOf(Map<String, Long> processedSequenceNrs) {
+    return processedSequenceNrs.keySet().stream()
+        .map(it -> StreamId.Kind.EVENTS.of(it).entityType())
+        .distinct()
+        .toList();
   }
 
   /**
@@ -123,14 +147,11 @@ final class R2dbcProjectionOffsets {
    *     empty for all
    */
   private boolean isCaughtUp(
-      String projectionName, PluginTable changes, String sequenceNrColumn, String timestampFilter) {
-    Map<String, Long> processedSequenceNrs = new HashMap<>();
-    offsets
-        .select(
-            "select persistence_id, seq_nr from {table} where projection_name = ?",
-            row -> Map.entry(row.getString(1), row.getLong(2)),
-            projectionName)
-        .forEach(it -> processedSequenceNrs.merge(it.getKey(), it.getValue(), Math::max));
+      String projectionName,
+      Map<String, Long> processedSequenceNrs,
+      PluginTable changes,
+      String sequenceNrColumn,
+      String timestampFilter) {
     List<RetentionWindow> windows =
         offsets
             .select(
@@ -142,11 +163,7 @@ final class R2dbcProjectionOffsets {
                         row.getTimestamp(3).toInstant().minus(timeWindow)),
                 projectionName)
             .toList();
-    Object entityTypes =
-        processedSequenceNrs.keySet().stream()
-            .map(it -> StreamId.Kind.EVENTS.of(it).entityType())
-            .distinct()
-            .toArray(String[]::new);
+    Object entityTypes = entityTypesOf(processedSequenceNrs).toArray(String[]::new);
     try (ResultCursor<LastChange> lastChanges =
         changes.select(
             "select persistence_id, min(slice), max(%s), max(db_timestamp) %s from {table} where entity_type = any (?) group by persistence_id"

@@ -9,6 +9,7 @@ import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
 import io.tidemark.migration.internal.journal.EntityEvent;
 import io.tidemark.migration.internal.journal.EntityFingerprint;
 import io.tidemark.migration.internal.journal.MigrationErrors;
+import io.tidemark.migration.internal.journal.ProjectionProgress;
 import io.tidemark.migration.internal.journal.ResultCursor;
 import io.tidemark.migration.internal.journal.StoredJournal;
 import io.tidemark.migration.internal.sql.SqlDatabase.Update;
@@ -72,7 +73,7 @@ public abstract class SqlJournal implements StoredJournal {
    * Returns, by name, whether each projection with offsets in this database has processed all its
    * events.
    */
-  public abstract Map<String, Boolean> checkProjectionsCaughtUp();
+  public abstract Map<String, ProjectionProgress> checkProjectionsCaughtUp();
 
   /** Returns the projections' pause flags, and the offsets that are not positions in a journal. */
   public abstract Map<ProjectionRecordId, ProjectionRecord> portableProjectionRecords();

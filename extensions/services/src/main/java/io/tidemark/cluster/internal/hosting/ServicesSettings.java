@@ -2,6 +2,7 @@ package io.tidemark.cluster.internal.hosting;
 
 import com.typesafe.config.Config;
 import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.settings.SettingsCheck;
 import io.tidemark.internal.settings.SettingsReader;
@@ -30,7 +31,7 @@ record ServicesSettings(GroupSettings groups) {
     SettingsReader reader = new SettingsReader(config);
     reader.getMillis(
         ReaderRegistry.MAX_WAIT_SETTING, Duration.ofSeconds(1), Duration.ofDays(36_500));
-    reader.getStringList(ReaderRegistry.RESIZED_SETTING, "a list of names of projections");
+    reader.getStringList(ProjectionStore.RESIZED_SETTING, "a list of names of projections");
     long offsetsRetentionMs =
         reader.getMillis(
             "tidemark.groups.offsets-retention", Duration.ofMinutes(1), Duration.ofDays(36_500));

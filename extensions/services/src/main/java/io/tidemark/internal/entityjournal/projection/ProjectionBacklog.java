@@ -13,7 +13,6 @@ import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.readers.ReaderId;
-import io.tidemark.internal.readers.Registration.Instance;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -140,7 +139,8 @@ public record ProjectionBacklog(JournalPartitions journal) {
                 return CompletableFuture.completedFuture(knownLimit);
               }
               return journal
-                  .runCommand(partition, new RegisterReader(reader, Instance.NONE, limit))
+                  .runCommand(
+                      partition, new RegisterReader(reader, /* isNewInstance= */ false, limit))
                   .thenApply(JournalCommand.Result::compactionLimit);
             });
   }

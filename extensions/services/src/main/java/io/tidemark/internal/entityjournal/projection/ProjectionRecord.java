@@ -2,23 +2,21 @@ package io.tidemark.internal.entityjournal.projection;
 
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.LogPosition;
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.record.encoding.NewerFormatException;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
 
 /**
- * The stored progress of a projection's instance, or of one partition of a projection by slices.
+ * The stored progress of a projection's instance, of one of its tags, or of one partition of a
+ * projection by slices.
  *
  * @param positions how far the projection has come in the partitions of its source, if that source
  *     is in Tidemark. A partition without a position is unprocessed from its beginning
  * @param offset the offset as Akka Projections serialize it. It is empty if the positions of a
  *     query say everything, and has several entries for a {@code MergeableOffset}
  * @param migratedSelections the tags or entity types to which the positions of a {@link
- *     ProjectionRecordId.Migrated} record apply. It is empty if the source of the migration does
- *     not say what the projection had read, and in all other records
+ *     ProjectionRecordId.Migrated} record apply. It is empty in all other records
+ * @param owners one instance for each range of slices that has saved its progress in this record.
+ *     The last entry is the instance that has most recently taken the record over
  */
 public record ProjectionRecord(
     ProjectionSource source,
@@ -26,7 +24,8 @@ public record ProjectionRecord(
     boolean isPaused,
     List<Position> positions,
     List<SerializedOffset> offset,
-    List<IndexKey> migratedSelections) {
+    List<IndexKey> migratedSelections,
+    List<Owner> owners) {
 
   public static final ProjectionRecord NEW =
       new ProjectionRecord(
@@ -35,9 +34,8 @@ public record ProjectionRecord(
           /* isPaused= */ false,
           List.of(),
           List.of(),
+          List.of(),
           List.of());
-
-  private static final int VERSION = 1;
 
   /** Where the record's offset comes from. */
   public enum Phase {
@@ -74,18 +72,38 @@ public record ProjectionRecord(
    */
   public record SerializedOffset(String key, String manifest, String value) {}
 
+  /**
+   * An instance of a projection that has taken a record over.
+   *
+   * @param slices the instance's range of slices, such as {@code 0-255}, or empty in its own record
+   * @param actorPath the path of an actor that lives for as long as the instance runs
+   */
+  public record Owner(String key, String slices, String actorPath) {}
+
+  /** Returns the instance that has most recently taken the record over. */
+  public Optional<Owner> owner() {
+    return owners.stream().reduce((earlier, later) -> later);
+  }
+
+  public ProjectionRecord withOwners(List<Owner> newOwners) {
+    return new ProjectionRecord(
+        source, phase, isPaused, positions, offset, migratedSelections, newOwners);
+  }
+
   public ProjectionRecord withSource(ProjectionSource newSource) {
-    return new ProjectionRecord(newSource, phase, isPaused, positions, offset, migratedSelections);
+    return new ProjectionRecord(
+        newSource, phase, isPaused, positions, offset, migratedSelections, owners);
   }
 
   public ProjectionRecord withPaused(boolean paused) {
-    return new ProjectionRecord(source, phase, paused, positions, offset, migratedSelections);
+    return new ProjectionRecord(
+        source, phase, paused, positions, offset, migratedSelections, owners);
   }
 
   public ProjectionRecord withProgress(
       Phase newPhase, List<Position> newPositions, List<SerializedOffset> newOffset) {
     return new ProjectionRecord(
-        source, newPhase, isPaused, newPositions, newOffset, migratedSelections);
+        source, newPhase, isPaused, newPositions, newOffset, migratedSelections, owners);
   }
 
   public Optional<Position> positionIn(int partition) {
@@ -102,51 +120,5 @@ public record ProjectionRecord(
         .mapToLong(entry -> Long.parseLong(entry.value().split("\\D", 2)[0]) + 1)
         .findFirst()
         .orElse(0);
-  }
-
-  ByteBuffer encode() {
-    FieldWriter out = new FieldWriter().writeVarlong(VERSION);
-    ProjectionSource.write(out, source);
-    out.writeString(phase.name())
-        .writeVarlong(isPaused ? 1 : 0)
-        .writeList(positions, ProjectionRecord::writePosition);
-    out.writeList(
-        offset,
-        (entryOut, entry) ->
-            entryOut
-                .writeString(entry.key())
-                .writeString(entry.manifest())
-                .writeString(entry.value()));
-    return out.writeList(migratedSelections, IndexKey::write).toBuffer();
-  }
-
-  private static void writePosition(FieldWriter out, Position position) {
-    LogPosition next = position.next();
-    out.writeVarlong(position.partition()).writeVarlong(next.journal()).writeVarlong(next.offset());
-    out.writeVarlong(next.epoch()).writeVarlong(position.emitted());
-  }
-
-  static ProjectionRecord decode(ByteBuffer bytes) {
-    FieldReader in = new FieldReader(bytes);
-    int version = (int) in.readVarlong();
-    if (version != VERSION) {
-      throw NewerFormatException.unknownKind("projection offset", version);
-    }
-    return new ProjectionRecord(
-        ProjectionSource.read(in),
-        Phase.valueOf(in.readString()),
-        in.readVarlong() == 1,
-        in.readList(ProjectionRecord::readPosition),
-        in.readList(
-            entry ->
-                new SerializedOffset(entry.readString(), entry.readString(), entry.readString())),
-        in.readList(IndexKey::read));
-  }
-
-  private static Position readPosition(FieldReader in) {
-    return new Position(
-        (int) in.readVarlong(),
-        new LogPosition((int) in.readVarlong(), in.readVarlong(), (int) in.readVarlong()),
-        (int) in.readVarlong());
   }
 }

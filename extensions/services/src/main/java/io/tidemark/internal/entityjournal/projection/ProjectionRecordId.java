@@ -1,17 +1,22 @@
 package io.tidemark.internal.entityjournal.projection;
 
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.record.encoding.NewerFormatException;
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 
 /** Identifies one of the {@link ProjectionRecord}s of a projection. */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+@JsonSubTypes({
+  @JsonSubTypes.Type(value = ProjectionRecordId.Instance.class, name = "instance"),
+  @JsonSubTypes.Type(value = ProjectionRecordId.Slices.class, name = "slices"),
+  @JsonSubTypes.Type(value = ProjectionRecordId.Migrated.class, name = "migrated")
+})
 public sealed interface ProjectionRecordId {
   /** Returns the name in the projection's {@code ProjectionId}, which all its instances share. */
   String name();
 
   /**
    * The record of one {@code ProjectionId}. It holds the pause flag and, unless the projection
-   * reads by slices, the offset.
+   * reads a live query of the replicated journal, the offset.
    */
   record Instance(String name, String key) implements ProjectionRecordId {
     /**
@@ -29,10 +34,10 @@ public sealed interface ProjectionRecordId {
   }
 
   /**
-   * The offset of a projection by slices in one journal partition. It does not depend on an
-   * instance's key, so the number of instances can change.
+   * The offset of a projection by slices in one journal partition, or of a projection by tag in all
+   * partitions. It does not depend on an instance's key, so the number of instances can change.
    *
-   * @param query the projection's query, restricted to the slices of that partition
+   * @param query the projection's query, restricted to the slices that the record tracks
    */
   record Slices(String name, ProjectionSource.Query query) implements ProjectionRecordId {}
 
@@ -63,25 +68,5 @@ public sealed interface ProjectionRecordId {
               query.selection().name());
     }
     return prefix + "/migrated";
-  }
-
-  static void write(FieldWriter out, ProjectionRecordId id) {
-    if (id instanceof Instance instance) {
-      out.writeVarlong(1).writeString(id.name()).writeString(instance.key());
-    } else if (id instanceof Slices slices) {
-      ProjectionSource.write(out.writeVarlong(2).writeString(id.name()), slices.query());
-    } else {
-      out.writeVarlong(3).writeString(id.name());
-    }
-  }
-
-  static ProjectionRecordId read(FieldReader in) {
-    int kind = (int) in.readVarlong();
-    return switch (kind) {
-      case 1 -> new Instance(in.readString(), in.readString());
-      case 2 -> new Slices(in.readString(), (ProjectionSource.Query) ProjectionSource.read(in));
-      case 3 -> new Migrated(in.readString());
-      default -> throw NewerFormatException.unknownKind("projection record", kind);
-    };
   }
 }

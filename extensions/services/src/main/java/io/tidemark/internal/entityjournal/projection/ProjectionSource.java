@@ -1,13 +1,12 @@
 package io.tidemark.internal.entityjournal.projection;
 
+import com.fasterxml.jackson.annotation.JsonSubTypes;
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.readers.ReaderId;
-import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.IntStream;
@@ -17,6 +16,12 @@ import java.util.stream.IntStream;
  * whether a projection is behind: a projection by tag stays at its last event, however many events
  * with other tags follow.
  */
+@JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
+@JsonSubTypes({
+  @JsonSubTypes.Type(value = ProjectionSource.Unknown.class, name = "unknown"),
+  @JsonSubTypes.Type(value = ProjectionSource.Topic.class, name = "topic"),
+  @JsonSubTypes.Type(value = ProjectionSource.Query.class, name = "query")
+})
 public sealed interface ProjectionSource {
   ProjectionSource UNKNOWN = new Unknown();
 
@@ -60,6 +65,10 @@ public sealed interface ProjectionSource {
       return new Query(journal, selection, min, max);
     }
 
+    public Query inAllSlices() {
+      return inSlices(0, StreamId.SLICES - 1);
+    }
+
     /** Returns whether the query reads only some of the slices of a partition. */
     public boolean splitsPartition() {
       return minSlice % slicesPerPartition() != 0 || (maxSlice + 1) % slicesPerPartition() != 0;
@@ -94,34 +103,5 @@ public sealed interface ProjectionSource {
     private int slicesPerPartition() {
       return StreamId.SLICES / journal.partitions();
     }
-  }
-
-  static void write(FieldWriter out, ProjectionSource source) {
-    if (source instanceof Query query) {
-      out.writeVarlong(1)
-          .writeString(query.journal().topic())
-          .writeVarlong(query.journal().partitions());
-      IndexKey.write(out, query.selection());
-      out.writeVarlong(query.minSlice()).writeVarlong(query.maxSlice());
-    } else if (source instanceof Topic topic) {
-      out.writeVarlong(2).writeString(topic.topic()).writeVarlong(topic.partition());
-    } else {
-      out.writeVarlong(0);
-    }
-  }
-
-  static ProjectionSource read(FieldReader in) {
-    int kind = (int) in.readVarlong();
-    return switch (kind) {
-      case 0 -> UNKNOWN;
-      case 1 ->
-          new Query(
-              new JournalTopic(in.readString(), (int) in.readVarlong()),
-              IndexKey.read(in),
-              (int) in.readVarlong(),
-              (int) in.readVarlong());
-      case 2 -> new Topic(in.readString(), (int) in.readVarlong());
-      default -> throw NewerFormatException.unknownKind("projection source", kind);
-    };
   }
 }

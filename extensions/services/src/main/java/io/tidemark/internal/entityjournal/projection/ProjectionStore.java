@@ -1,28 +1,34 @@
 package io.tidemark.internal.entityjournal.projection;
 
+import com.fasterxml.jackson.annotation.JsonFormat;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
+import io.tidemark.internal.entityjournal.JournalTopic;
+import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
 import io.tidemark.internal.entityjournal.SerializedPayload;
+import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
 import io.tidemark.internal.entityjournal.store.StateStore;
-import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.format.FieldWriter;
+import io.tidemark.internal.protocol.codec.CborCodec;
 import java.nio.ByteBuffer;
 import java.util.Collection;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Keeps the records of Akka Projections as durable states in a replicated journal. This class is
@@ -38,6 +44,7 @@ import java.util.function.UnaryOperator;
  */
 public final class ProjectionStore {
   public static final String ENTITY_TYPE = "tidemark-projection";
+  public static final String RESIZED_SETTING = "tidemark.resized-projections";
 
   /** The start of the persistence IDs of all durable states that this class writes. */
   public static final String PERSISTENCE_ID_PREFIX = ENTITY_TYPE + "|";
@@ -56,6 +63,18 @@ public final class ProjectionStore {
 
   private static final ProjectionRecord RETIRED =
       ProjectionRecord.NEW.withProgress(ProjectionRecord.Phase.RETIRED, List.of(), List.of());
+
+  /** Leaves out the field names of the types that the directory or a record repeats many times. */
+  @JsonFormat(shape = JsonFormat.Shape.ARRAY)
+  private interface AsArray {}
+
+  private static final Map<Class<?>, Class<?>> ARRAYS =
+      Stream.of(Position.class, LogPosition.class, JournalTopic.class, IndexKey.class)
+          .collect(Collectors.toMap(type -> type, type -> AsArray.class));
+  private static final CborCodec<ProjectionRecord> RECORDS =
+      new CborCodec<>("projection", ProjectionRecord.class, ARRAYS);
+  private static final CborCodec<ProjectionRecordId[]> DIRECTORY =
+      new CborCodec<>("projection directory", ProjectionRecordId[].class, ARRAYS);
 
   private final StateStore states;
 
@@ -85,7 +104,7 @@ public final class ProjectionStore {
                 new StoredProjection(
                     id,
                     revisionOf(state),
-                    bytesOf(state).map(ProjectionRecord::decode).orElseGet(() -> newRecord(id))));
+                    bytesOf(state).map(RECORDS::decode).orElseGet(() -> newRecord(id))));
   }
 
   private static ProjectionRecord newRecord(ProjectionRecordId id) {
@@ -102,7 +121,7 @@ public final class ProjectionStore {
   public CompletionStage<StoredProjection> replace(
       StoredProjection current, ProjectionRecord record) {
     long revision = current.revision() + 1;
-    return put(persistenceIdOf(current.id()), revision, record.encode())
+    return put(persistenceIdOf(current.id()), revision, RECORDS.encode(record))
         .thenApply(done -> new StoredProjection(current.id(), revision, record));
   }
 
@@ -122,18 +141,6 @@ public final class ProjectionStore {
   /** Adds records to the directory. Call it before writing them for the first time. */
   public CompletionStage<Void> register(Collection<? extends ProjectionRecordId> ids) {
     return updateDirectory(directory -> directory.addAll(ids));
-  }
-
-  /**
-   * Adds a starting instance to the end of the directory. The order tells the current instances
-   * from those of an earlier release, which divided the slices differently.
-   */
-  public CompletionStage<Void> registerStart(ProjectionRecordId.Instance id) {
-    return updateDirectory(
-        directory -> {
-          directory.remove(id);
-          directory.add(id);
-        });
   }
 
   /**
@@ -199,11 +206,11 @@ public final class ProjectionStore {
           "No further projection can start, because the journal holds at most %s offsets. Remove unused projections with TidemarkProjection.remove"
               .formatted(MAX_RECORDS));
     }
-    ByteBuffer bytes = new FieldWriter().writeList(newIds, ProjectionRecordId::write).toBuffer();
+    byte[] bytes = DIRECTORY.encode(newIds.toArray(ProjectionRecordId[]::new));
     return put(DIRECTORY_ID, revisionOf(current) + 1, bytes);
   }
 
-  private CompletionStage<Void> put(String persistenceId, long revision, ByteBuffer bytes) {
+  private CompletionStage<Void> put(String persistenceId, long revision, byte[] bytes) {
     // The tag keeps these states out of a query for the application's untagged states. Nothing
     // reads their timestamp.
     return states.put(
@@ -211,7 +218,7 @@ public final class ProjectionStore {
         revision,
         0,
         PERSISTENCE_ID_PREFIX,
-        new SerializedPayload(BYTES_SERIALIZER_ID, "", bytes));
+        new SerializedPayload(BYTES_SERIALIZER_ID, "", ByteBuffer.wrap(bytes)));
   }
 
   /** Runs a write, and repeats it while it conflicts with another writer and attempts remain. */
@@ -219,27 +226,26 @@ public final class ProjectionStore {
       int attemptsLeft, Supplier<CompletionStage<T>> write) {
     return write
         .get()
-        .<CompletionStage<T>>handle(
-            (result, failure) -> {
-              if (failure == null) {
-                return CompletableFuture.completedFuture(result);
-              }
-              if (attemptsLeft > 1 && isConflict(failure)) {
-                return retryOnConflict(attemptsLeft - 1, write);
-              }
-              return CompletableFuture.failedFuture(failure);
-            })
-        .thenCompose(Function.identity());
+        .exceptionallyCompose(
+            failure ->
+                attemptsLeft > 1 && isConflict(failure)
+                    ? retryOnConflict(attemptsLeft - 1, write)
+                    : CompletableFuture.failedFuture(failure));
   }
 
   private static List<ProjectionRecordId> decodeDirectory(Optional<State> directory) {
-    return bytesOf(directory)
-        .map(bytes -> new FieldReader(bytes).readList(ProjectionRecordId::read))
-        .orElse(List.of());
+    return bytesOf(directory).map(bytes -> List.of(DIRECTORY.decode(bytes))).orElse(List.of());
   }
 
-  private static Optional<ByteBuffer> bytesOf(Optional<State> state) {
-    return state.flatMap(State::value).map(payload -> payload.bytes().duplicate());
+  private static Optional<byte[]> bytesOf(Optional<State> state) {
+    return state
+        .flatMap(State::value)
+        .map(
+            payload -> {
+              byte[] bytes = new byte[payload.bytes().remaining()];
+              payload.bytes().duplicate().get(bytes);
+              return bytes;
+            });
   }
 
   private static String persistenceIdOf(ProjectionRecordId id) {

@@ -10,14 +10,12 @@ import java.util.Optional;
 public record StoredProjection(ProjectionRecordId id, long revision, ProjectionRecord record) {
   /**
    * Returns the query whose progress this record tracks. The result is empty for other sources, and
-   * for the instances of a projection by slices, whose progress is in the partitions' records.
+   * for the record of an instance, which only names the query.
    */
   public Optional<ProjectionSource.Query> trackedQuery() {
-    if (!(record.source() instanceof ProjectionSource.Query query)
-        || id instanceof ProjectionRecordId.Migrated
-        || (id instanceof ProjectionRecordId.Instance && query.isBySlices())) {
-      return Optional.empty();
-    }
-    return Optional.of(query);
+    return id instanceof ProjectionRecordId.Slices
+            && record.source() instanceof ProjectionSource.Query query
+        ? Optional.of(query)
+        : Optional.empty();
   }
 }

@@ -292,11 +292,11 @@ public final class JournalState implements ReplicatedState {
       }
       return dispatchCommand(withDeadline.command());
     } else if (command instanceof JournalCommand.RegisterReader request) {
-      String refusal = readers.refusalOf(request.reader(), request.instance());
+      String refusal = readers.refusalOf(request.reader());
       if (refusal != null) {
         return Result.encodeFailure(ErrorCode.INVALID_CONFIG, refusal);
       }
-      long limit = readers.register(request.reader(), request.instance(), request.limit());
+      long limit = readers.register(request.reader(), request.isNewInstance(), request.limit());
       return Result.ofCompactionLimit(limit).encode();
     } else if (command instanceof JournalCommand.SetReaderStatus change) {
       return new Result(readers.setStatus(change.name(), change.status()), StreamHead.NONE)
