@@ -160,6 +160,8 @@ class SourcesTest {
             "entities.internal.failover.LateNodeStarter",
             // The downing provider's actor restarts, as it does under Akka's own supervision.
             "entities.internal.failover.DowningProviderSwitch",
+            // Its actor only exists, so that a successor can ask for it, and cannot fail.
+            "projection.internal.ProjectionInstance",
             // It lives for one call.
             "migration.internal.journal.PersistencePluginClient"),
         namesOf(inNodes(spawns + "(?![^;(]*ActorFailurePolicy\\.\\w+\\s*\\.supervise)")));
