@@ -23,17 +23,13 @@ import io.tidemark.entities.internal.projection.OffsetPoller;
 import io.tidemark.entities.internal.query.JournalSources;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.entityjournal.JournalPartitions;
-import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.entityjournal.projection.Stages;
+import io.tidemark.internal.entityjournal.store.EntityPurge;
 import io.tidemark.internal.entityjournal.store.EventReplay;
-import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.entityjournal.store.SnapshotStore;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
-import io.tidemark.internal.entityjournal.store.StateStore;
 import io.tidemark.internal.stream.StreamHead;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,6 +40,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Operations on the replicated journal that Akka Persistence does not offer: erasing an entity,
@@ -64,10 +61,13 @@ public final class ReplicatedJournal {
   private final ActorSystem<?> system;
   private final JournalPluginSettings settings;
   private final JournalStores stores;
+  private final boolean searchesOtherJournals;
 
-  private ReplicatedJournal(ActorSystem<?> system, String pluginId) {
+  private ReplicatedJournal(
+      ActorSystem<?> system, JournalPluginSettings settings, boolean searchesOtherJournals) {
     this.system = system;
-    this.settings = JournalPluginSettings.of(system.settings().config(), pluginId);
+    this.settings = settings;
+    this.searchesOtherJournals = searchesOtherJournals;
     this.stores = JournalStores.of(system, settings);
   }
 
@@ -89,7 +89,18 @@ public final class ReplicatedJournal {
    *     journal
    */
   public static ReplicatedJournal get(ClassicActorSystemProvider system, String pluginId) {
-    return new ReplicatedJournal(Adapter.toTyped(system.classicSystem()), pluginId);
+    ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
+    var settings = JournalPluginSettings.of(typed.settings().config(), pluginId);
+    return new ReplicatedJournal(typed, settings, /* searchesOtherJournals= */ true);
+  }
+
+  /**
+   * Returns the same journal, but its purges neither read nor erase anything in other journals. Use
+   * it if several journals have the same persistence ID, for example one for each tenant. If the
+   * entity's snapshot store names another journal, you must purge the ID there as well.
+   */
+  public ReplicatedJournal withoutOtherJournals() {
+    return new ReplicatedJournal(system, settings, /* searchesOtherJournals= */ false);
   }
 
   JournalPluginSettings settings() {
@@ -101,9 +112,10 @@ public final class ReplicatedJournal {
   }
 
   /**
-   * Erases an entity's events, snapshots, durable state and sequence number in <em>all</em>
-   * replicated journals of the cluster, because its plugins may name different journals. Stop the
-   * entity first.
+   * Erases an entity's events, snapshots, durable state and sequence number, even if its snapshot
+   * store names another replicated journal. Stop the entity first. If another journal has data with
+   * this ID that may belong to a different entity, nothing is erased, and the stage fails with
+   * {@link ErrorCode#INVALID_REQUEST}. Use {@link #withoutOtherJournals} in that case.
    *
    * <p>Once the stage has completed, a recovery finds nothing, and queries on all nodes emit no
    * more of the entity's data. The exception are the outboxes, and the projections whose offsets
@@ -111,10 +123,10 @@ public final class ReplicatedJournal {
    * not processed, even if they are stopped at present. The purge does not wait for them.
    *
    * <p>Compaction removes the bytes from disk later. A purge takes about a second, so run purges in
-   * parallel if you have many. If the stage fails, call this method again.
+   * parallel if you have many. If the stage fails for another reason, call this method again.
    */
   public CompletionStage<Done> purge(String persistenceId) {
-    return purge(persistenceId, /* dropsUnread= */ false);
+    return run(new EntityPurge(persistenceId, /* dropsUnread= */ false));
   }
 
   /**
@@ -124,35 +136,21 @@ public final class ReplicatedJournal {
    * ordinary purge.
    */
   public CompletionStage<Done> purgeAndDropUnread(String persistenceId) {
-    return purge(persistenceId, /* dropsUnread= */ true);
+    return run(new EntityPurge(persistenceId, /* dropsUnread= */ true));
   }
 
-  private CompletionStage<Done> purge(String persistenceId, boolean dropsUnread) {
-    // The first request also waits until the node has the metadata that lists the other journals.
+  private CompletionStage<Done> run(EntityPurge purge) {
     CompletionStage<?> erased =
-        stores
-            .call(started -> erase(started.partitions(), persistenceId, dropsUnread))
-            .thenCompose(
-                done ->
-                    Stages.traverse(otherJournals(), it -> erase(it, persistenceId, dropsUnread)));
+        stores.call(started -> purge.run(started.partitions(), this::otherJournals));
     return stores
         .applicationPool()
         .deliver(
             erased.thenCompose(done -> SharedJournalReader.of(stores).awaitPurgeLeaseExpiry()));
   }
 
-  private List<NodeJournal> otherJournals() {
+  private Stream<NodeJournal> otherJournals() {
     return Services.of(Node.of(system)).journals().all().stream()
-        .filter(it -> !it.journal().equals(stores.journal()))
-        .toList();
-  }
-
-  private static CompletionStage<Void> erase(
-      JournalPartitions journal, String persistenceId, boolean dropsUnread) {
-    return new StateStore(journal)
-        .get(persistenceId)
-        .thenApply(state -> state.map(JournalRecord.State::tag).orElse(""))
-        .thenCompose(tag -> new EventStore(journal).purge(persistenceId, tag, dropsUnread));
+        .filter(it -> searchesOtherJournals && !it.journal().equals(stores.journal()));
   }
 
   /**

@@ -178,11 +178,60 @@ class JournalPluginTest {
         all(tenantQueries().currentEventsByPersistenceId("both", 0, 9).map(it -> it.event())));
     assertEquals(0, result(states("tenant").getObject("both")).revision());
     assertEquals(List.of("A", "v2:1a", "v2:1b"), Notebook.of("both").recovered());
+  }
 
-    // A purge is the exception, because an entity may have its snapshots in another journal.
-    result(ReplicatedJournal.get(system, "tenant.journal").purge("both"));
-    assertEquals(List.of(), tenant("both").recovered());
-    assertEquals(List.of(), Notebook.of("both").recovered());
+  @Test
+  void a_purge_erases_nothing_if_another_journal_has_an_entity_with_the_same_id() {
+    ReplicatedJournal tenant = ReplicatedJournal.get(system, "tenant.journal");
+    Notebook.of("shared").write("first tenant");
+    tenant("shared").write(2L);
+
+    assertMessageContains(
+        failureOf(tenant.purge("shared")),
+        "__journal has [EVENTS]",
+        "Nothing was erased",
+        "withoutOtherJournals");
+
+    assertEquals(List.of("first tenant"), Notebook.of("shared").recovered());
+    assertEquals(List.of(2L), tenant("shared").recovered());
+  }
+
+  @Test
+  @Tag("long")
+  void a_purge_without_other_journals_and_its_repetition_spare_another_entity_with_the_same_id() {
+    ReplicatedJournal tenant = ReplicatedJournal.get(system, "tenant.journal");
+    Notebook.of("twin").write("a").storeSnapshot("first tenant");
+    tenant("twin").write(2L);
+
+    result(tenant.withoutOtherJournals().purge("twin"));
+    assertMessageContains(failureOf(tenant.purgeAndDropUnread("twin")), "Nothing was erased");
+
+    assertEquals(List.of(), tenant("twin").recovered());
+    assertEquals(List.of("first tenant"), Notebook.of("twin").recovered());
+  }
+
+  @Test
+  void a_purge_spares_a_durable_state_with_the_same_id_in_another_journal() {
+    Notebook.of("mixed").write("a");
+    result(states("tenant").upsertObject("mixed", 1, "state", ""));
+
+    assertMessageContains(failureOf(ReplicatedJournal.get(system).purge("mixed")), "[STATE]");
+
+    assertEquals(1, result(states("tenant").getObject("mixed")).revision());
+  }
+
+  @Test
+  @Tag("long")
+  void a_snapshot_without_events_is_purged_only_through_its_own_journal() {
+    ReplicatedJournal tenant = ReplicatedJournal.get(system, "tenant.journal");
+    Notebook.of(system, "remainder", "tenant.journal", "").write(1).storeSnapshot("one");
+    result(tenant.withoutOtherJournals().purge("remainder"));
+
+    assertMessageContains(failureOf(tenant.purge("remainder")), "__journal has [SNAPSHOTS]");
+    assertEquals(List.of("one"), Notebook.of("remainder").recovered());
+
+    result(ReplicatedJournal.get(system).purge("remainder"));
+    assertEquals(List.of(), Notebook.of("remainder").recovered());
   }
 
   @Test

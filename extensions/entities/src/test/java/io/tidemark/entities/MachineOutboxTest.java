@@ -5,6 +5,7 @@ import static io.tidemark.entities.SharedNode.failureOf;
 import static io.tidemark.entities.SharedNode.kit;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -14,17 +15,22 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
+import io.tidemark.machines.internal.OutboxClient;
+import io.tidemark.machines.internal.StartedMachineType;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -93,6 +99,50 @@ class MachineOutboxTest {
     write(notes, "a", "3", "");
     result(Outbox.remove(notes, "notes"));
     await().atMost(LONG).until(() -> eventsAfterCompaction(type), it -> it == 0);
+  }
+
+  @Test
+  @Tag("long")
+  void an_outbox_that_expires_while_it_runs_receives_no_event_that_follows_a_gap() {
+    var type = type("expiring").withPartitions(1);
+    MachineSet<Write, String> notes = Machines.get(system).init(type);
+    List<String> received = new CopyOnWriteArrayList<>();
+    CompletableFuture<?> mayContinue = new CompletableFuture<>();
+    Outbox outbox =
+        Outbox.start(
+            notes,
+            "notes",
+            ProducerSettings.create(kit.client(), Serializer.string(), Serializer.string()),
+            (id, event) -> {
+              received.add(id);
+              mayContinue.join();
+              return List.of();
+            });
+    write(notes, "first", "1");
+    await().atMost(LONG).until(() -> !received.isEmpty());
+    // The outbox cannot fetch this much ahead, so compaction removes events that it has not read.
+    for (int i = 0; i < 40; i++) {
+      result(notes.refFor("deleted").ask(new Write("1", "x".repeat(200_000))));
+    }
+    write(notes, "deleted", "");
+    write(notes, "after the gap", "1");
+    var client = new OutboxClient(StartedMachineType.of(notes).sender(), "notes");
+    result(client.setStatus(0, Registration.Status.EXPIRED));
+    await().atMost(LONG).until(() -> eventsAfterCompaction(type), it -> it == 2);
+
+    mayContinue.complete(null);
+
+    await()
+        .atMost(LONG)
+        .until(
+            () -> BackgroundFailures.get(system).current().toString(),
+            it -> it.contains("outbox/notes has fallen behind"));
+    assertThat(received).doesNotContain("after the gap");
+    assertThat(BackgroundFailures.get(system).current().toString())
+        .contains("tidemark reader resume --topic __machines.expiring outbox/notes");
+    result(client.setStatus(0, Registration.Status.ACTIVE));
+    await().atMost(LONG).until(() -> received.contains("after the gap"));
+    result(outbox.stop());
   }
 
   private static long eventsAfterCompaction(MachineType<?, ?> type) {

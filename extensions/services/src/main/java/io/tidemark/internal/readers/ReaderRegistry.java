@@ -110,7 +110,7 @@ public final class ReaderRegistry {
   }
 
   /** Returns why a registration with the same name excludes a reader, or null if it does not. */
-  private static @Nullable String conflictWith(Registration other, ReaderId id, Instance instance) {
+  private @Nullable String conflictWith(Registration other, ReaderId id, Instance instance) {
     if (!other.id().equals(id) && other.status() != Status.RETIRED) {
       if (id.isByTag() && other.id().isByTag()) {
         return null;
@@ -121,7 +121,7 @@ public final class ReaderRegistry {
     if (other.status() != Status.ACTIVE
         || other.instances().isEmpty()
         || instance.equals(Instance.NONE)) {
-      return other.refusal();
+      return other.refusal(context.topicName());
     }
     // Slices that have read the partition before need no declaration, so that a rollback works.
     Instance known = other.findWithSlicesOf(instance);

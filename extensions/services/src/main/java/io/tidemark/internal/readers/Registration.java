@@ -60,8 +60,8 @@ public record Registration(
     }
   }
 
-  /** Returns why the reader must not read, or null if it may. */
-  public @Nullable String refusal() {
+  /** Returns why the reader must not read the topic, or null if it may. */
+  public @Nullable String refusal(String topic) {
     return switch (status) {
       case ACTIVE -> null;
       case RETIRED ->
@@ -70,8 +70,8 @@ public record Registration(
       case EXPIRED ->
           ("%1$s has fallen behind by more than tidemark.max-reader-wait, so compaction may have"
                   + " removed events that it has not processed. Replace it with a reader that has a"
-                  + " new name, or continue without those events: tidemark reader resume %1$s")
-              .formatted(id.name());
+                  + " new name, or continue without those events: tidemark reader resume --topic %2$s %1$s")
+              .formatted(id.name(), topic);
     };
   }
 

@@ -10,7 +10,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Predicate;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
@@ -21,7 +21,8 @@ import java.util.function.ToLongFunction;
  * seen in sync. The high watermark is no suitable target, because it is briefly too low after a
  * start. The node does not wait for a partition whose local replica is out of sync or whose ISR is
  * below its minimum size, and it stops waiting for a partition that makes no progress for five
- * minutes.
+ * minutes. The exception is a running release check, because the release itself may cause the
+ * stall, for example with an event handler that never returns.
  */
 public final class InitialLoadTracker {
   /**
@@ -42,7 +43,7 @@ public final class InitialLoadTracker {
   private final int brokerId;
   private final ToLongFunction<PartitionId> logEndOffset;
   private final ToLongFunction<PartitionId> appliedOffset;
-  private final Predicate<PartitionId> isCheckingRelease;
+  private final Function<PartitionId, ReleaseCheckStatus> releaseCheck;
   private Map<PartitionId, Progress> progress = Map.of();
 
   /**
@@ -52,17 +53,17 @@ public final class InitialLoadTracker {
    *     running
    * @param appliedOffset returns the offset that the local standby has applied, or −1 while it is
    *     not running
-   * @param isCheckingRelease returns whether the local standby has yet to finish its release check
+   * @param releaseCheck returns how far the local standby's release check has come
    */
   public InitialLoadTracker(
       int brokerId,
       ToLongFunction<PartitionId> logEndOffset,
       ToLongFunction<PartitionId> appliedOffset,
-      Predicate<PartitionId> isCheckingRelease) {
+      Function<PartitionId, ReleaseCheckStatus> releaseCheck) {
     this.brokerId = brokerId;
     this.logEndOffset = logEndOffset;
     this.appliedOffset = appliedOffset;
-    this.isCheckingRelease = isCheckingRelease;
+    this.releaseCheck = releaseCheck;
   }
 
   /**
@@ -81,9 +82,14 @@ public final class InitialLoadTracker {
       if (hasStandby && canLoad(topic, image.requirePartition(id))) {
         Progress current = currentProgress(id, nowNanos);
         updated.put(id, current);
-        isDone &=
-            (current.appliedOffset() >= current.targetOffset() && !isCheckingRelease.test(id))
-                || nowNanos - current.lastProgressNanos() >= STALL_TIMEOUT_NANOS;
+        ReleaseCheckStatus check = releaseCheck.apply(id);
+        boolean isLoaded =
+            current.appliedOffset() >= current.targetOffset()
+                && (check == ReleaseCheckStatus.PASSED || check == ReleaseCheckStatus.FAILED);
+        boolean mustFinishCheck =
+            check == ReleaseCheckStatus.RUNNING && TopicName.isStateMachineTopic(topic.name());
+        boolean hasStalled = nowNanos - current.lastProgressNanos() >= STALL_TIMEOUT_NANOS;
+        isDone &= isLoaded || (hasStalled && !mustFinishCheck);
       }
     }
     progress = updated;

@@ -648,7 +648,8 @@ final class LogApplier
     return account;
   }
 
-  String topicName() {
+  @Override
+  public String topicName() {
     return sender.image().requireTopic(partition.topicId()).name();
   }
 

@@ -27,6 +27,8 @@ import org.jspecify.annotations.Nullable;
 public interface ReplicatedStateContext {
   PartitionId partition();
 
+  String topicName();
+
   /**
    * Returns the nodes that have started this state machine type, and the retention times they
    * declared.

@@ -145,6 +145,7 @@ final class ReaderModel {
                   case "openMemoryAccount" ->
                       MemoryBudget.unlimited().open((MemoryCategory) args[0], "journal");
                   case "partition" -> new PartitionId(new UUID(1, 1), 0);
+                  case "topicName" -> "__journal";
                   case "maxBytes" -> 1 << 20;
                   case "pausesSideEffects" -> isRestoring;
                   case "diskFullReason", "warn", "endGroup" -> null;

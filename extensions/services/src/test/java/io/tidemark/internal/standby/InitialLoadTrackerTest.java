@@ -16,9 +16,9 @@ class InitialLoadTrackerTest {
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1, 2, 3);
   private long end = 100;
   private long applied = -1;
-  private boolean isCheckingRelease;
+  private ReleaseCheckStatus releaseCheck = ReleaseCheckStatus.PASSED;
   private final InitialLoadTracker load =
-      new InitialLoadTracker(1, id -> end, id -> applied, id -> isCheckingRelease);
+      new InitialLoadTracker(1, id -> end, id -> applied, id -> releaseCheck);
 
   private void declare(String topic, int node) {
     cluster.request(
@@ -46,6 +46,8 @@ class InitialLoadTrackerTest {
   @Test
   void the_initial_load_waits_for_the_replicated_journal_until_progress_stalls() {
     declare(TopicName.JOURNAL, 2);
+    // This is what the node assumes for a standby that has not reported its status.
+    releaseCheck = ReleaseCheckStatus.RUNNING;
     assertFalse(isDone(0));
     applied = 50;
     assertFalse(isDone(InitialLoadTracker.STALL_TIMEOUT_NANOS));
@@ -62,11 +64,30 @@ class InitialLoadTrackerTest {
   void the_initial_load_waits_for_the_release_check_after_all_records_are_applied() {
     declare(TopicName.LOCKS, 1);
     applied = 100;
-    isCheckingRelease = true;
+    releaseCheck = ReleaseCheckStatus.RUNNING;
     assertFalse(isDone(0, TopicName.LOCKS));
 
-    isCheckingRelease = false;
+    releaseCheck = ReleaseCheckStatus.PASSED;
     assertTrue(isDone(1, TopicName.LOCKS));
+  }
+
+  @Test
+  void a_stalled_release_check_keeps_the_node_waiting() {
+    declare(TopicName.LOCKS, 1);
+    releaseCheck = ReleaseCheckStatus.RUNNING;
+
+    assertFalse(isDone(0, TopicName.LOCKS));
+    assertFalse(isDone(2 * InitialLoadTracker.STALL_TIMEOUT_NANOS, TopicName.LOCKS));
+  }
+
+  @Test
+  void the_release_check_of_a_rollback_is_awaited_only_until_progress_stalls() {
+    declare(TopicName.LOCKS, 1);
+    applied = 100;
+    releaseCheck = ReleaseCheckStatus.RUNNING_OPTIONAL;
+
+    assertFalse(isDone(0, TopicName.LOCKS));
+    assertTrue(isDone(InitialLoadTracker.STALL_TIMEOUT_NANOS, TopicName.LOCKS));
   }
 
   @Test

@@ -105,6 +105,7 @@ public final class HostedPartition<S> {
       case "maxBytes" -> 1 << 20;
       case "isCaughtUp", "isLoaded" -> true;
       case "isBacklogged", "pausesSideEffects" -> false;
+      case "topicName" -> "__machines." + logic.name();
       case "peers" -> List.of();
       case "image" -> MetadataImage.EMPTY;
       case "hosting" -> MetadataImage.EMPTY.hosting("");

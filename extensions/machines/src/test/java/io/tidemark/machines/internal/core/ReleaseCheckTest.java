@@ -154,6 +154,18 @@ class ReleaseCheckTest {
   }
 
   @Test
+  void a_running_check_is_optional_for_a_rollback_but_not_for_a_higher_version() {
+    payWith(ledgers(1, 0));
+
+    partition.leadAfterShutdown(ledgers(1, 0).withVersion(2));
+    assertThat(partition.host.releaseCheckStatus()).isEqualTo(ReleaseCheckStatus.RUNNING);
+    partition.settle();
+
+    partition.leadAfterShutdown(ledgers(1, 0));
+    assertThat(partition.host.releaseCheckStatus()).isEqualTo(ReleaseCheckStatus.RUNNING_OPTIONAL);
+  }
+
+  @Test
   void a_declared_change_does_not_cover_a_change_in_a_later_release() {
     SchemaChange declaration = SchemaChange.toVersion(2).allowStateChanges();
     payWith(ledgers(LARGE, 1).withSchemaChange(declaration));

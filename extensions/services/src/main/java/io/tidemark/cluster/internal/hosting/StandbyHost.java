@@ -126,7 +126,7 @@ public final class StandbyHost implements NodeObserver {
             node.brokerId(),
             it -> node.localReplicas().status(it, null, false).endOffset(),
             this::appliedOffset,
-            this::isCheckingRelease);
+            this::releaseCheckOf);
     node.localReplicas().setLoadedPartitions(this::loadedPartitions);
     node.localReplicas().setPartitionsWithExternalCalls(this::partitionsWithExternalCalls);
   }
@@ -321,9 +321,9 @@ public final class StandbyHost implements NodeObserver {
     return status == null ? -1 : status.appliedOffset();
   }
 
-  private boolean isCheckingRelease(PartitionId partition) {
+  private ReleaseCheckStatus releaseCheckOf(PartitionId partition) {
     StandbyStatus status = lastStatusOf(partition);
-    return status == null || status.releaseCheck() == ReleaseCheckStatus.RUNNING;
+    return status == null ? ReleaseCheckStatus.RUNNING : status.releaseCheck();
   }
 
   private @Nullable StandbyStatus lastStatusOf(PartitionId partition) {

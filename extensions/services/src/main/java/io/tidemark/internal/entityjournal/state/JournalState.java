@@ -185,7 +185,7 @@ public final class JournalState implements ReplicatedState {
     Registration registration = registrationIn(record.headers());
     if (registration != null) {
       readers.apply(registration);
-      if (registration.refusal() != null) {
+      if (registration.status() != Registration.Status.ACTIVE) {
         // After a purge, running queries ask the partition before they emit anything more. That
         // is how a running reader learns that it was retired or has expired.
         purges.addCommitted(key, record.offset(), /* dropsUnread= */ true);

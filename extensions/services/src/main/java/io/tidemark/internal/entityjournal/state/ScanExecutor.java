@@ -140,7 +140,7 @@ final class ScanExecutor {
     long endOffset = Math.max(from.offset(), Math.min(scan.until(), context.appliedOffset()));
     OffsetRangeIndex.Range range = index.nextRange(scan.filter().terms(), from.offset());
     Registration reader = registrationOf(scan.filter());
-    String refusal = reader == null ? null : reader.refusal();
+    String refusal = reader == null ? null : reader.refusal(context.topicName());
     if (refusal != null) {
       respond.accept(JournalCommand.Result.encodeFailure(ErrorCode.INVALID_CONFIG, refusal));
     } else if (!isInHistory(from)) {
@@ -253,7 +253,7 @@ final class ScanExecutor {
     long remainingBytes = Math.min(scan.maxBytes(), context.maxBytes() / 2);
     long nextOffset = startOffset;
     Registration registration = registrationOf(scan.filter());
-    if (registration != null && registration.refusal() != null) {
+    if (registration != null && registration.status() != Registration.Status.ACTIVE) {
       // The reader has expired during the fetch, so compaction may have removed its records.
       return null;
     }

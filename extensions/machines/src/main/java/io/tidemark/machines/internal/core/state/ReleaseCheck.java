@@ -80,7 +80,10 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
   }
 
   ReleaseCheckStatus status() {
-    return status;
+    boolean isOptional = !isEnforced() || sampleVersion > logic.settings().version();
+    return status == ReleaseCheckStatus.RUNNING && isOptional
+        ? ReleaseCheckStatus.RUNNING_OPTIONAL
+        : status;
   }
 
   /**
@@ -88,8 +91,8 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
    * is a rollback to a lower version, which cannot know what the higher version has declared.
    */
   void setSample(StateSample sample) {
+    sampleVersion = sample.version();
     if (isEnforced() && logic.settings().expectsSameStatesAs(sample.version())) {
-      sampleVersion = sample.version();
       sample.entries().forEach(it -> uncompared.put(it.machineId(), it));
     }
   }

@@ -1,0 +1,75 @@
+package io.tidemark.internal.entityjournal.store;
+
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
+import io.tidemark.internal.entityjournal.JournalPartitions;
+import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.StreamId.Kind;
+import io.tidemark.internal.entityjournal.projection.Stages;
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+
+/**
+ * Erases an entity in a cluster that may have several journals. An entity's snapshot store can name
+ * another journal than its events, so a purge has to look at all journals. But two journals can
+ * also use the same persistence ID for different entities, such as those of two tenants.
+ *
+ * <p>Invariant: a purge erases nothing in another journal but the entity's own snapshots. If it
+ * finds anything else with the ID there, it fails before it has erased anything.
+ *
+ * @param dropsUnread whether even the readers that began earlier no longer receive the events
+ */
+public record EntityPurge(String persistenceId, boolean dropsUnread) {
+  /** The kinds of data that one journal has for the persistence ID. */
+  private record Contents(JournalPartitions journal, List<Kind> kinds) {}
+
+  /**
+   * Erases the entity that the given journal stores.
+   *
+   * @param otherJournals lists the journals to search. It is called after a first request, which
+   *     waits until the node has the metadata
+   */
+  public CompletionStage<?> run(
+      JournalPartitions journal, Supplier<Stream<? extends JournalPartitions>> otherJournals) {
+    return readContents(journal)
+        .thenCompose(
+            own ->
+                Stages.traverse(otherJournals.get().toList(), this::readContents)
+                    .thenCompose(others -> eraseSnapshotsElsewhere(own.kinds(), others)))
+        // The events go last, because a repeated purge needs them to recognize the snapshots.
+        .thenCompose(done -> erase(journal, dropsUnread));
+  }
+
+  private CompletionStage<Contents> readContents(JournalPartitions journal) {
+    List<Kind> kinds = List.of(Kind.values());
+    return Stages.traverse(kinds, it -> new EntityStream(journal, it.of(persistenceId)).readHead())
+        .thenApply(heads -> kinds.stream().filter(it -> heads.get(it.ordinal()).offset() >= 0))
+        .thenApply(stored -> new Contents(journal, stored.toList()));
+  }
+
+  private CompletionStage<?> eraseSnapshotsElsewhere(List<Kind> own, List<Contents> others) {
+    List<Contents> found = others.stream().filter(it -> !it.kinds().isEmpty()).toList();
+    // An entity has one snapshot store, and snapshots belong to it only if it has events.
+    boolean lacksSnapshots = own.contains(Kind.EVENTS) && !own.contains(Kind.SNAPSHOTS);
+    for (Contents other : found) {
+      if (!lacksSnapshots || found.size() > 1 || !other.kinds().equals(List.of(Kind.SNAPSHOTS))) {
+        throw new JournalException(
+            ErrorCode.INVALID_REQUEST,
+            ("Entity %s: the journal %s has %s with the same ID, which may belong to a different"
+                    + " entity. Nothing was erased. For each journal in which you want to erase the"
+                    + " ID, purge with ReplicatedJournal.get(system, pluginId).withoutOtherJournals()")
+                .formatted(persistenceId, other.journal().journal().topic(), other.kinds()));
+      }
+    }
+    return Stages.traverse(found, it -> erase(it.journal(), /* hidesUnread= */ false));
+  }
+
+  private CompletionStage<Void> erase(JournalPartitions journal, boolean hidesUnread) {
+    return new StateStore(journal)
+        .get(persistenceId)
+        .thenApply(state -> state.map(JournalRecord.State::tag).orElse(""))
+        .thenCompose(tag -> new EventStore(journal).purge(persistenceId, tag, hidesUnread));
+  }
+}
