@@ -1,9 +1,12 @@
 package io.tidemark.entities;
 
+import static io.tidemark.entities.internal.outbox.SerialHandlerInvoker.HANDLER_TIME_LIMIT;
+
 import akka.Done;
 import akka.NotUsed;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
+import akka.japi.Pair;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.KillSwitches;
 import akka.stream.SharedKillSwitch;
@@ -15,26 +18,30 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.Transactional;
+import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.hosting.NodeJournal;
 import io.tidemark.cluster.internal.hosting.Readers;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.JournalException;
-import io.tidemark.entities.internal.handler.EventHandlerRunner;
-import io.tidemark.entities.internal.handler.ReaderRestarter;
-import io.tidemark.entities.internal.handler.SerialHandlerInvoker;
 import io.tidemark.entities.internal.journal.JournalPlugin;
+import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.outbox.CompactionLimitUpdater;
+import io.tidemark.entities.internal.outbox.EventRetrier;
 import io.tidemark.entities.internal.outbox.JournalOutboxLog;
 import io.tidemark.entities.internal.outbox.MachineOutboxLog;
 import io.tidemark.entities.internal.outbox.OutboxLog;
 import io.tidemark.entities.internal.outbox.OutboxMessageValidator;
+import io.tidemark.entities.internal.outbox.ReaderRestarter;
 import io.tidemark.entities.internal.outbox.RunningOutboxes;
+import io.tidemark.entities.internal.outbox.SerialHandlerInvoker;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
-import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.entityjournal.store.JournalOutboxClient;
+import io.tidemark.internal.readers.OutboxPartitions;
 import io.tidemark.internal.readers.Registration.Status;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.wire.ProducerClock;
 import io.tidemark.machines.MachineSet;
@@ -43,7 +50,6 @@ import io.tidemark.serialization.Deserializer;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiFunction;
 import java.util.function.Function;
@@ -75,9 +81,9 @@ import java.util.function.Function;
 public final class Outbox {
   private static final int MAX_RECORDS_IN_TRANSACTION = 10_000;
 
-  private final OutboxLog log;
-  private final Function<OwnedPartition, Source<OutboxLog.MessageBatch, NotUsed>> partitionReader;
-  private final BiFunction<String, Long, CompletionStage<Done>> skipEvent;
+  private final ActorSystem<?> system;
+  private final OutboxLog<ProducerRecord<ByteBuffer, ByteBuffer>> log;
+  private final OutboxPartitions partitions;
   private final SharedKillSwitch killSwitch = KillSwitches.shared("outbox");
   private final SerialHandlerInvoker invoker;
   private final CompletableFuture<Done> streamEnded = new CompletableFuture<>();
@@ -86,15 +92,11 @@ public final class Outbox {
   private volatile CompletionStage<Done> consumerEnded =
       CompletableFuture.completedFuture(Done.done());
 
-  private Outbox(
-      OutboxLog log,
-      Function<OwnedPartition, Source<OutboxLog.MessageBatch, NotUsed>> partitionReader,
-      BiFunction<String, Long, CompletionStage<Done>> skipEvent,
-      SerialHandlerInvoker invoker) {
-    this.invoker = invoker;
+  private Outbox(ActorSystem<?> system, OutboxLog<ProducerRecord<ByteBuffer, ByteBuffer>> log) {
+    this.system = system;
     this.log = log;
-    this.partitionReader = partitionReader;
-    this.skipEvent = skipEvent;
+    this.partitions = log.partitions();
+    this.invoker = new SerialHandlerInvoker(ApplicationDispatcher.pool(system), HANDLER_TIME_LIMIT);
   }
 
   /**
@@ -138,19 +140,17 @@ public final class Outbox {
       String entityType,
       ProducerSettings<K, V> producer,
       Function<EventEnvelope<E>, List<ProducerRecord<K, V>>> messages) {
-    JournalStores stores = ReplicatedJournal.get(system, pluginId).stores();
-    var runner =
-        new EventHandlerRunner<E, List<ProducerRecord<ByteBuffer, ByteBuffer>>>(
-            stores,
-            ReaderId.OUTBOX_PREFIX + ReaderRestarter.requireValidName(name),
+    JournalPluginSettings plugin = ReplicatedJournal.get(system, pluginId).settings();
+    ActorSystem<?> typed = Tidemark.get(system).system();
+    NodeJournal journal = Services.of(Node.of(typed)).journals().of(plugin.journal());
+    var log =
+        new JournalOutboxLog<E, ProducerRecord<ByteBuffer, ByteBuffer>>(
+            typed,
+            plugin,
+            new JournalOutboxClient(journal, requireValidName(name)),
             entityType,
-            ReplicatedJournal.get(system, pluginId).settings(),
-            envelope ->
-                CompletableFuture.completedFuture(
-                    serializeAndValidate(messages.apply(envelope), producer, stores.system())));
-    var log = new JournalOutboxLog(stores, stores.journal().outboxName(name), runner.readerId());
-    return new Outbox(log, it -> log.read(it, runner), runner::skip, runner.invoker())
-        .startPublishing(producer);
+            envelope -> serializeAndValidate(messages.apply(envelope), producer, typed));
+    return new Outbox(typed, log).startPublishing(producer);
   }
 
   /**
@@ -177,11 +177,20 @@ public final class Outbox {
       String name,
       ProducerSettings<K, V> producer,
       BiFunction<String, E, List<ProducerRecord<K, V>>> messages) {
-    MachineOutboxLog log = new MachineOutboxLog(StartedMachineType.of(machines), name);
+    StartedMachineType type = StartedMachineType.of(machines);
     BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> convert =
-        (id, event) -> serializeAndValidate(messages.apply(id, (E) event), producer, log.system());
-    return new Outbox(log, it -> log.read(it, convert), log::skip, log.invoker())
+        (id, event) -> serializeAndValidate(messages.apply(id, (E) event), producer, type.system());
+    return new Outbox(type.system(), new MachineOutboxLog<>(type, requireValidName(name), convert))
         .startPublishing(producer);
+  }
+
+  /** Validates the name of an outbox, which is used in a group ID. */
+  private static String requireValidName(String name) {
+    if (!name.matches("[\\w.-]{1,100}")) {
+      throw new IllegalArgumentException(
+          "invalid name '%s'; allowed: 1 to 100 of a-z, A-Z, 0-9, '.', '_', '-'".formatted(name));
+    }
+    return name;
   }
 
   /**
@@ -202,22 +211,26 @@ public final class Outbox {
    * failure.
    */
   private Outbox startPublishing(ProducerSettings<?, ?> producer) {
-    RunningOutboxes.get(log.system()).register(log, killSwitch);
+    RunningOutboxes.get(system).register(partitions.uniqueName(), killSwitch);
     // Register in the partitions before this node sends further commands, so that no snapshot or
     // purge overtakes the outbox. The stream registers again, and reports any failure.
-    new CompactionLimitUpdater(log).setForAllPartitions(0);
+    new CompactionLimitUpdater(log).registerInAllPartitions();
+    String name = "Outbox " + partitions.uniqueName();
     ForeignStages.detach(
             ReaderRestarter.restartWithBackoff(
-                    "Outbox " + log.name(), () -> publishingStream(producer.forBytes()))
+                    system, name, () -> publishingStream(producer.forBytes()))
                 .via(killSwitch.flow())
-                .run(log.system()))
-        .exceptionally(
-            failure -> {
-              // The stream restarts after ordinary failures, so its own actor must have failed.
-              FatalFailureMonitor.get(log.system()).reportFailure("outbox " + log.name(), failure);
-              return Done.getInstance();
-            })
-        .thenAccept(streamEnded::complete);
+                .run(system))
+        .whenComplete(
+            (done, failure) -> {
+              if (failure != null) {
+                // The stream restarts after ordinary failures, so its own actor must have failed.
+                FatalFailureMonitor.get(system)
+                    .reportFailure("outbox " + partitions.uniqueName(), failure);
+              }
+              BackgroundFailures.get(system).clear(name);
+              streamEnded.complete(Done.done());
+            });
     return this;
   }
 
@@ -231,8 +244,8 @@ public final class Outbox {
    */
   public CompletionStage<Done> stop() {
     killSwitch.shutdown();
-    RunningOutboxes.get(log.system()).unregister(log, killSwitch);
-    return ApplicationDispatcher.pool(log.system())
+    RunningOutboxes.get(system).unregister(partitions.uniqueName(), killSwitch);
+    return ApplicationDispatcher.pool(system)
         .deliver(
             invoker.stop().thenCompose(idle -> streamEnded).thenCompose(ended -> consumerEnded));
   }
@@ -248,7 +261,15 @@ public final class Outbox {
    *     {@code MachineException}
    */
   public CompletionStage<Done> skip(String id, long sequenceNr) {
-    return skipEvent.apply(id, sequenceNr);
+    return ApplicationDispatcher.pool(system)
+        .deliver(partitions.skipEvent(id, sequenceNr))
+        .thenApply(
+            isSkipped -> {
+              if (!isSkipped) {
+                throw log.invalidRequest(partitions.explainNotSkipped(id, sequenceNr));
+              }
+              return Done.done();
+            });
   }
 
   /**
@@ -271,22 +292,21 @@ public final class Outbox {
   public static CompletionStage<Done> remove(
       ClassicActorSystemProvider system, String pluginId, String name) {
     JournalStores stores = ReplicatedJournal.get(system, pluginId).stores();
-    ReaderRestarter.requireValidName(name);
-    return stores
-        .applicationPool()
-        .deliver(
-            stores.call(
-                started ->
-                    new Readers(Node.of(stores.system()))
-                        .setOutboxStatus(started.partitions(), name, Status.RETIRED)
-                        .thenApply(isKnown -> Done.done())));
+    requireValidName(name);
+    return stores.call(
+        started -> retire(stores.system(), new JournalOutboxClient(started.partitions(), name)));
   }
 
   /** Like {@link #remove(ClassicActorSystemProvider, String)}, for an outbox of state machines. */
   public static CompletionStage<Done> remove(MachineSet<?, ?> machines, String name) {
-    MachineOutboxLog log = new MachineOutboxLog(StartedMachineType.of(machines), name);
-    return ApplicationDispatcher.pool(log.system())
-        .deliver(log.retire().thenApply(isKnown -> Done.done()));
+    StartedMachineType type = StartedMachineType.of(machines);
+    return retire(type.system(), type.outboxClient(requireValidName(name)));
+  }
+
+  private static CompletionStage<Done> retire(ActorSystem<?> system, OutboxPartitions outbox) {
+    return ApplicationDispatcher.pool(system)
+        .deliver(new Readers(Node.of(system)).setOutboxStatus(outbox, Status.RETIRED))
+        .thenApply(isKnown -> Done.done());
   }
 
   /**
@@ -298,11 +318,9 @@ public final class Outbox {
     CompactionLimitUpdater compactionLimits = new CompactionLimitUpdater(log);
     return Source.completionStage(
             compactionLimits
-                .setForAllPartitions(0)
-                .thenCompose(
-                    limitsSet -> Services.of(Node.of(log.system())).whenSideEffectsAllowed())
-                .thenCompose(released -> log.client()))
-        .mapError(CompletionException.class, FailureCauses::unwrap)
+                .registerInAllPartitions()
+                .thenCompose(registered -> Services.of(Node.of(system)).whenSideEffectsAllowed())
+                .thenApply(allowed -> Node.of(system).client()))
         .flatMapConcat(client -> compactionLimits.followCommits(publish(client, producer)));
   }
 
@@ -314,13 +332,13 @@ public final class Outbox {
       TidemarkClient client, ProducerSettings<ByteBuffer, ByteBuffer> producer) {
     var consumer =
         ConsumerSettings.create(client, Deserializer.byteBuffer(), Deserializer.byteBuffer())
-            .withGroupId(log.groupId());
-    return Transactional.partitions(consumer, log.topic())
-        .flatMapMerge(2 * log.partitionCount(), this::messagesOf)
+            .withGroupId(partitions.groupId());
+    return Transactional.partitions(consumer, partitions.topic())
+        .flatMapMerge(2 * partitions.partitionCount(), this::messagesOf)
         .via(
             Transactional.flow(
                 producer.withParallelism(MAX_RECORDS_IN_TRANSACTION),
-                log.groupId() + "-" + Node.of(log.system()).brokerId()))
+                partitions.groupId() + "-" + Node.of(system).brokerId()))
         .map(Transactional.Envelope::partitionOffset)
         .mapMaterializedValue(
             control -> {
@@ -334,14 +352,24 @@ public final class Outbox {
    * as the partition is assigned to this node.
    */
   private Source<Transactional.Envelope<ByteBuffer, ByteBuffer>, NotUsed> messagesOf(
-      OwnedPartition partition) {
-    return partitionReader
-        .apply(partition)
-        .via(partition.whileOwned())
+      OwnedPartition owned) {
+    int partition = owned.partition().partition();
+    var retrier =
+        new EventRetrier<ProducerRecord<ByteBuffer, ByteBuffer>>(
+            system, invoker, partitions, partition);
+    return log.read(partition, owned.startOffset(), owned.startEpoch())
+        .mapAsync(
+            1, entry -> retrier.convert(entry.events()).thenApply(it -> Pair.create(entry, it)))
+        .via(owned.whileOwned())
         .mapConcat(
-            batch ->
-                partition.readUpTo(batch.nextOffset(), batch.leaderEpoch()).stream()
-                    .map(offset -> new Transactional.Envelope<>(batch.messages(), offset))
-                    .toList());
+            it ->
+                owned.readUpTo(it.first().nextOffset(), it.first().leaderEpoch()).stream()
+                    .map(offset -> new Transactional.Envelope<>(it.second(), offset))
+                    .toList())
+        .watchTermination(
+            (started, ended) -> {
+              ForeignStages.detach(ended).whenComplete((done, failure) -> retrier.stop());
+              return started;
+            });
   }
 }

@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.entities.internal.handler.EventHandlerRunner;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.supervision.BackgroundFailures;
@@ -103,14 +102,12 @@ class FailingEventsTest {
   void an_event_whose_handler_throws_blocks_only_its_partition_until_it_is_skipped() {
     Notebook.of(idIn("Stuck", 0)).write("x", "2");
     Notebook.of(idIn("Stuck", 1)).write("1");
-    EventHandlerRunner<String, Integer> runner =
-        SharedNode.runnerOf(
-            "Stuck", it -> CompletableFuture.completedFuture(Integer.valueOf(it.event())));
-    var stuck = SharedNode.firstResults(runner, 0);
+    var log = SharedNode.outboxLogOf("Stuck", Integer::valueOf);
+    var stuck = SharedNode.firstMessages(log, 0);
 
-    assertEquals(List.of(1), result(SharedNode.firstResults(runner, 1)));
+    assertEquals(List.of(1), result(SharedNode.firstMessages(log, 1)));
     awaitFailure("outbox/Stuck", idIn("Stuck", 0), 1);
-    result(runner.skip(idIn("Stuck", 0), 1));
+    assertThat(result(log.partitions().skipEvent(idIn("Stuck", 0), 1))).isTrue();
 
     assertEquals(List.of(2), result(stuck));
   }
@@ -120,9 +117,9 @@ class FailingEventsTest {
   void the_status_names_the_event_at_which_the_handler_of_an_outbox_never_completes() {
     Notebook.of(idIn("Hanging", 0)).write("x");
     CompletableFuture<Integer> response = new CompletableFuture<>();
-    EventHandlerRunner<String, Integer> runner = SharedNode.runnerOf("Hanging", it -> response);
+    var log = SharedNode.outboxLogOf("Hanging", it -> response.join());
 
-    var results = SharedNode.firstResults(runner, 0);
+    var results = SharedNode.firstMessages(log, 0);
 
     awaitFailure("outbox/Hanging", idIn("Hanging", 0), 1);
     assertThat(failures()).contains("its handler has not completed for 30 s");

@@ -12,7 +12,6 @@ import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import akka.Done;
 import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
@@ -327,17 +326,18 @@ class JournalQueriesTest {
 
     var byId =
         countWithPurgeAtFirst("CutById|1", queries.currentEventsByPersistenceId("CutById|1", 1, 2));
-    var runner =
-        SharedNode.runnerOf(
+    var log =
+        SharedNode.outboxLogOf(
             "Cut",
-            it -> {
-              seen.add(it.event());
-              return seen.size() == 1
-                  ? ReplicatedJournal.get(system).purge("Cut|Aa")
-                  : CompletableFuture.completedFuture(Done.done());
+            event -> {
+              seen.add(event);
+              if (seen.size() == 1) {
+                result(ReplicatedJournal.get(system).purge("Cut|Aa"));
+              }
+              return event;
             });
     int partition = JournalTopic.DEFAULT.partitionOf(queries.sliceForPersistenceId("Cut|BB"));
-    result(SharedNode.firstResults(runner, partition));
+    assertEquals(List.of("kept"), result(SharedNode.firstMessages(log, partition)));
 
     assertEquals(List.of("a", "kept"), seen);
     assertMessageContains(failureOf(byId), "CutById|1", "purged");

@@ -21,7 +21,6 @@ import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
-import io.tidemark.machines.internal.OutboxClient;
 import io.tidemark.machines.internal.StartedMachineType;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.serialization.Serializer;
@@ -126,7 +125,7 @@ class MachineOutboxTest {
     }
     write(notes, "deleted", "");
     write(notes, "after the gap", "1");
-    var client = new OutboxClient(StartedMachineType.of(notes).sender(), "notes");
+    var client = StartedMachineType.of(notes).outboxClient("notes");
     result(client.setStatus(0, Registration.Status.EXPIRED));
     await().atMost(LONG).until(() -> eventsAfterCompaction(type), it -> it == 2);
 

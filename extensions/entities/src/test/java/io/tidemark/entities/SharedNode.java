@@ -1,17 +1,23 @@
 package io.tidemark.entities;
 
+import static io.tidemark.entities.internal.outbox.SerialHandlerInvoker.HANDLER_TIME_LIMIT;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
-import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.TidemarkAdmin;
+import io.tidemark.cluster.internal.hosting.Services;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.entities.internal.handler.EventHandlerRunner;
-import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.entities.internal.outbox.EventRetrier;
+import io.tidemark.entities.internal.outbox.JournalOutboxLog;
+import io.tidemark.entities.internal.outbox.OutboxLog;
+import io.tidemark.entities.internal.outbox.SerialHandlerInvoker;
+import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.internal.entityjournal.store.JournalOutboxClient;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
@@ -110,20 +116,23 @@ public final class SharedNode implements BeforeAllCallback {
             it -> it.size() >= count);
   }
 
-  /** Returns what an outbox uses to call its handler, without the outbox's group and producer. */
-  static <R> EventHandlerRunner<String, R> runnerOf(
-      String entityType, Function<EventEnvelope<String>, CompletionStage<R>> handler) {
-    ReplicatedJournal journal = ReplicatedJournal.get(system);
-    return new EventHandlerRunner<>(
-        journal.stores(), "outbox/" + entityType, entityType, journal.settings(), handler);
+  /** Returns the log that an outbox reads, without the outbox's consumer group and producer. */
+  static <M> OutboxLog<M> outboxLogOf(String entityType, Function<String, M> toMessage) {
+    return new JournalOutboxLog<String, M>(
+        system,
+        ReplicatedJournal.get(system).settings(),
+        new JournalOutboxClient(Services.of(Node.of(system)).journal(), entityType),
+        entityType,
+        envelope -> List.of(toMessage.apply(envelope.event())));
   }
 
-  /** Returns the handler's results for the first record of a partition that has any. */
-  static <R> CompletionStage<List<R>> firstResults(EventHandlerRunner<?, R> runner, int partition) {
-    return runner
-        .partitionSource(partition, LogPosition.START)
-        .map(EventHandlerRunner.HandledRecord::results)
-        .filter(results -> !results.isEmpty())
+  /** Returns the messages for the first record of a partition that has any. */
+  static <M> CompletionStage<List<M>> firstMessages(OutboxLog<M> log, int partition) {
+    var invoker = new SerialHandlerInvoker(ApplicationDispatcher.pool(system), HANDLER_TIME_LIMIT);
+    var retrier = new EventRetrier<M>(system, invoker, log.partitions(), partition);
+    return log.read(partition, 0, -1)
+        .mapAsync(1, entry -> retrier.convert(entry.events()))
+        .filter(messages -> !messages.isEmpty())
         .runWith(Sink.head(), system);
   }
 

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.record.Record;
-import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
@@ -30,14 +29,9 @@ final class UnpublishedEvents {
    */
   void apply(Record record) {
     String key = record.key() == null ? "" : UTF_8.decode(record.key().duplicate()).toString();
-    ByteBuffer value = record.value();
     if (key.startsWith(COMPACTION_LIMIT_KEY_PREFIX)) {
       String outbox = key.substring(COMPACTION_LIMIT_KEY_PREFIX.length());
-      if (value == null) {
-        compactionLimits.remove(outbox);
-      } else {
-        compactionLimits.put(outbox, new FieldReader(value).readVarlong());
-      }
+      compactionLimits.put(outbox, new FieldReader(record.requireValue()).readVarlong());
     } else if (!key.startsWith("\0")
         && record.headers().stream().anyMatch(it -> it.key().equals(EVENT_TYPE_HEADER))) {
       lastEventOffset = record.offset();

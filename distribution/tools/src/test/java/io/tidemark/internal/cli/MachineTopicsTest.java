@@ -22,9 +22,8 @@ import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalCommand;
-import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.entityjournal.store.SkippedEventStore;
+import io.tidemark.internal.entityjournal.store.JournalOutboxClient;
 import io.tidemark.internal.readers.Registration;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineException;
@@ -32,7 +31,6 @@ import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
 import io.tidemark.machines.Query;
-import io.tidemark.machines.internal.OutboxClient;
 import io.tidemark.machines.internal.StartedMachineType;
 import io.tidemark.machines.internal.core.MachinesStatus;
 import io.tidemark.management.TidemarkDashboard;
@@ -134,30 +132,19 @@ class MachineTopicsTest {
 
   @Test
   void skip_event_command_accepts_only_the_journal_event_on_which_the_outbox_failed() {
-    SkippedEventStore skips =
-        new SkippedEventStore(Services.of(Node.of(TIDEMARK.node(1))).journal(), "outbox/o");
-    ScannedRecord write =
-        new ScannedRecord(
-            StreamId.Kind.EVENTS.of("A|a & b"),
-            /* offset= */ 7,
-            /* epoch= */ 0,
-            /* link= */ null,
-            /* status= */ null,
-            /* value= */ null);
-    join(skips.recordFailure(write, 2));
+    var outbox = new JournalOutboxClient(Services.of(Node.of(TIDEMARK.node(1))).journal(), "o");
+    assertFalse(join(outbox.reportFailure("A|a & b", 2, 7)));
 
     assertEquals(1, run("skip-event", "outbox/o", "A|a & b", "3"));
-    assertFalse(join(skips.isSkipped(write, 2)));
+    assertFalse(join(outbox.reportFailure("A|a & b", 2, 7)));
     assertEquals(0, run("skip-event", "outbox/o", "A|a & b", "2"));
-    assertTrue(join(skips.isSkipped(write, 2)));
+    assertTrue(join(outbox.reportFailure("A|a & b", 2, 7)));
   }
 
   @Test
   void skip_event_command_accepts_only_the_state_machine_event_on_which_the_outbox_failed() {
     var type = MachineType.of("published", 0).withPartitions(1);
-    var outbox =
-        new OutboxClient(
-            StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).sender(), "o");
+    var outbox = StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).outboxClient("o");
     join(outbox.setCompactionLimit(0, 0));
     assertFalse(join(outbox.reportFailure("a & b", 2, 1)));
 
@@ -175,9 +162,7 @@ class MachineTopicsTest {
             Registration.Instance.NONE,
             0);
     var type = MachineType.of("retiring", 0).withPartitions(1);
-    var outbox =
-        new OutboxClient(
-            StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).sender(), "o");
+    var outbox = StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).outboxClient("o");
     join(journal.runCommand(3, projection));
     join(outbox.setCompactionLimit(0, 0));
 

@@ -34,4 +34,14 @@ public record StartedMachineType(
     return requireNonNull(accessor, "MachineSet registers its accessor before any instance exists")
         .apply(machineSet);
   }
+
+  /** Returns a client for one of this type's outboxes, which can run only on the nodes. */
+  public OutboxClient outboxClient(String name) {
+    if (declaredTopic == null) {
+      throw new IllegalArgumentException(
+          "outbox '%s' must run on the nodes; use Machines.get, not Machines.connect"
+              .formatted(name));
+    }
+    return new OutboxClient(sender, declaredTopic.topic(), declaredTopic.partitions(), name);
+  }
 }

@@ -1,6 +1,6 @@
 package io.tidemark.projection.internal;
 
-import static io.tidemark.entities.internal.handler.EventHandlerRunner.HANDLER_TIME_LIMIT;
+import static io.tidemark.entities.internal.outbox.SerialHandlerInvoker.HANDLER_TIME_LIMIT;
 
 import akka.persistence.query.DurableStateChange;
 import akka.projection.HandlerRecoveryStrategy;

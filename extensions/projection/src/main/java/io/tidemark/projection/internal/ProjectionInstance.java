@@ -1,6 +1,6 @@
 package io.tidemark.projection.internal;
 
-import static io.tidemark.entities.internal.handler.EventHandlerRunner.HANDLER_TIME_LIMIT;
+import static io.tidemark.entities.internal.outbox.SerialHandlerInvoker.HANDLER_TIME_LIMIT;
 import static io.tidemark.projection.internal.ProjectionAttempt.toScala;
 
 import akka.Done;

@@ -115,12 +115,7 @@ public sealed interface JournalCommand {
    * everything. Log compaction keeps the events from that offset on.
    */
   record RegisterReader(ReaderId reader, Registration.Instance instance, long limit)
-      implements JournalCommand {
-    /** Returns whether this command or a scan has failed because the reader must not read. */
-    public static boolean isRefusal(Throwable failure) {
-      return failure instanceof JournalException it && it.error() == ErrorCode.INVALID_CONFIG;
-    }
-  }
+      implements JournalCommand {}
 
   /** Retires a reader, or resumes an expired one. It is accepted if the name is registered. */
   record SetReaderStatus(String name, Registration.Status status) implements JournalCommand {}

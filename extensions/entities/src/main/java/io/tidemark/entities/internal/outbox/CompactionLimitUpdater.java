@@ -1,6 +1,5 @@
 package io.tidemark.entities.internal.outbox;
 
-import akka.Done;
 import akka.NotUsed;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.PartitionOffset;
@@ -19,26 +18,18 @@ import java.util.stream.IntStream;
  * the outbox, which is an offset that compaction must not pass. This class sets the limits and
  * advances them, at most once per second, as the outbox commits its progress.
  */
-public record CompactionLimitUpdater(OutboxLog log) {
-  /**
-   * How many internal records may accumulate above a compaction limit before the limit advances
-   * past them.
-   */
-  private static final int MAX_INTERNAL_RECORDS_ABOVE_LIMIT = 1_000;
-
+public record CompactionLimitUpdater(OutboxLog<?> log) {
   private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(1);
 
   /**
-   * Sets the limit in all partitions. All commands are sent before this method returns, so later
-   * commands from this node cannot overtake them.
+   * Registers the outbox in all partitions. All commands are sent before this method returns, so
+   * later commands from this node cannot overtake them.
    */
-  public CompletionStage<Done> setForAllPartitions(long offset) {
-
+  public CompletionStage<Void> registerInAllPartitions() {
     return CompletableFuture.allOf(
-            IntStream.range(0, log.partitionCount())
-                .mapToObj(it -> log.setCompactionLimit(it, offset).toCompletableFuture())
-                .toArray(CompletableFuture<?>[]::new))
-        .thenApply(done -> Done.getInstance());
+        IntStream.range(0, log.partitions().partitionCount())
+            .mapToObj(it -> log.setCompactionLimit(it, 0).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
   }
 
   /**
@@ -54,30 +45,23 @@ public record CompactionLimitUpdater(OutboxLog log) {
         .mapConcat(tick -> List.copyOf(committedOffsets.keySet()))
         .map(it -> Map.entry(it, committedOffsets.remove(it)))
         .mapAsync(
-            log.partitionCount(),
-            commit ->
-                advanceLimit(
-                        commit.getKey(),
-                        limits.getOrDefault(commit.getKey(), 0L),
-                        commit.getValue())
-                    .thenApply(newLimit -> limits.merge(commit.getKey(), newLimit, Math::max)));
+            log.partitions().partitionCount(),
+            it ->
+                advanceLimit(it.getKey(), limits.getOrDefault(it.getKey(), 0L), it.getValue())
+                    .thenApply(newLimit -> limits.merge(it.getKey(), newLimit, Math::max)));
   }
 
   /**
    * Advances a partition's compaction limit to the committed offset, and returns the resulting
-   * limit. The limit stays if only a few internal records lie above it: setting a limit appends
-   * such a record itself, so advancing past every record would keep an idle topic growing forever.
+   * limit. The limit stays if only internal records lie above it: setting a limit appends such a
+   * record itself, so advancing past every record would keep an idle topic growing forever.
    */
-  private CompletionStage<Long> advanceLimit(
-      int partition, long currentLimit, long committedOffset) {
+  private CompletionStage<Long> advanceLimit(int partition, long limit, long committedOffset) {
     return log.lastApplicationOffset(partition)
         .thenCompose(
-            lastApplicationOffset -> {
-              if (lastApplicationOffset >= currentLimit
-                  || committedOffset - currentLimit > MAX_INTERNAL_RECORDS_ABOVE_LIMIT) {
-                return log.setCompactionLimit(partition, committedOffset);
-              }
-              return CompletableFuture.completedFuture(currentLimit);
-            });
+            lastOffset ->
+                lastOffset >= limit
+                    ? log.setCompactionLimit(partition, committedOffset)
+                    : CompletableFuture.completedFuture(limit));
   }
 }

@@ -1,112 +1,65 @@
 package io.tidemark.entities.internal.outbox;
 
-import akka.Done;
 import akka.NotUsed;
-import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerRecord;
-import io.tidemark.client.OwnedPartition;
 import io.tidemark.client.PartitionReader;
-import io.tidemark.client.ProducerRecord;
-import io.tidemark.client.TidemarkClient;
-import io.tidemark.cluster.internal.hosting.Readers;
-import io.tidemark.cluster.internal.hosting.TopicDeclaration;
 import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.entities.internal.handler.EventHandlerRunner;
-import io.tidemark.entities.internal.handler.EventRetrier;
-import io.tidemark.entities.internal.handler.EventRetrier.Outcome;
-import io.tidemark.entities.internal.handler.EventRetrier.Status;
-import io.tidemark.entities.internal.handler.ReaderRestarter;
-import io.tidemark.entities.internal.handler.SerialHandlerInvoker;
-import io.tidemark.internal.dispatch.ApplicationDispatcher;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.format.StreamLinkHeader;
-import io.tidemark.internal.protocol.group.GroupRequestRules;
-import io.tidemark.internal.readers.Registration;
+import io.tidemark.internal.readers.OutboxPartitions;
 import io.tidemark.machines.internal.OutboxClient;
 import io.tidemark.machines.internal.StartedMachineType;
+import io.tidemark.machines.internal.core.OutboxRequest;
 import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.Payload;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
-import java.util.function.Supplier;
 
 /**
  * Lets a transactional outbox read the events of one state machine type, in order to publish them
  * to other topics exactly once (E14).
  *
- * <p>It reads the type's topic, skips records that are not events, and calls the application's
- * function to turn each event into the records to publish. If that fails, only the event's
- * partition waits, until a retry succeeds or an operator skips the event.
+ * <p>It reads the type's topic like any consumer, and a replica serves such a read even if the
+ * outbox has expired and compaction has removed its events. So before this class passes on records
+ * that follow a gap in the offsets, it asks the leader whether the outbox is still active.
  */
-public final class MachineOutboxLog implements OutboxLog {
+public final class MachineOutboxLog<M> implements OutboxLog<M> {
+  /** Limits how many fetched records wait to share one request to the leader. */
+  private static final int MAX_BATCH_BYTES = 256 << 10;
+
+  private static final long RECORD_OVERHEAD_BYTES = 256;
+
   private final StartedMachineType type;
-  private final TopicDeclaration topicDeclaration;
-  private final OutboxClient outbox;
-  private final SerialHandlerInvoker invoker;
+  private final OutboxClient partitions;
+  private final BiFunction<String, Object, List<M>> toMessages;
   private final Map<Integer, Long> lastApplicationOffsets = new ConcurrentHashMap<>();
 
-  public MachineOutboxLog(StartedMachineType type, String name) {
-    TopicDeclaration declaration = type.declaredTopic();
-    if (declaration == null) {
-      throw new IllegalArgumentException(
-          "outbox '%s' must run on the nodes; use Machines.get, not Machines.connect"
-              .formatted(name));
-    }
+  public MachineOutboxLog(
+      StartedMachineType type, String name, BiFunction<String, Object, List<M>> toMessages) {
     this.type = type;
-    this.topicDeclaration = declaration;
-    this.outbox = new OutboxClient(type.sender(), ReaderRestarter.requireValidName(name));
-    this.invoker =
-        new SerialHandlerInvoker(
-            ApplicationDispatcher.pool(type.system()), EventHandlerRunner.HANDLER_TIME_LIMIT);
+    this.partitions = type.outboxClient(name);
+    this.toMessages = toMessages;
   }
 
   @Override
-  public ActorSystem<?> system() {
-    return type.system();
-  }
-
-  @Override
-  public String name() {
-    return GroupRequestRules.machineOutboxName(outbox.outboxName(), topic());
-  }
-
-  @Override
-  public String topic() {
-    return topicDeclaration.topic();
-  }
-
-  @Override
-  public int partitionCount() {
-    return topicDeclaration.partitions();
-  }
-
-  @Override
-  public CompletionStage<TidemarkClient> client() {
-    return CompletableFuture.completedFuture(Node.of(system()).client());
+  public OutboxPartitions partitions() {
+    return partitions;
   }
 
   @Override
   public CompletionStage<Long> setCompactionLimit(int partition, long offset) {
-    return outbox.setCompactionLimit(partition, offset);
-  }
-
-  /** Retires the outbox in all partitions, and deletes its offsets. */
-  public CompletionStage<?> retire() {
-    return new Readers(Node.of(system()))
-        .setOutboxStatus(
-            topic(),
-            partitionCount(),
-            outbox.outboxName(),
-            Registration.Status.RETIRED,
-            partition -> outbox.setStatus(partition, Registration.Status.RETIRED));
+    return partitions.setCompactionLimit(partition, offset);
   }
 
   @Override
@@ -114,108 +67,78 @@ public final class MachineOutboxLog implements OutboxLog {
     return CompletableFuture.completedFuture(lastApplicationOffsets.getOrDefault(partition, 0L));
   }
 
-  public SerialHandlerInvoker invoker() {
-    return invoker;
+  @Override
+  public RuntimeException invalidRequest(String message) {
+    return type.sender().exceptions().create(ErrorCode.INVALID_REQUEST, false, message);
   }
 
-  /** Stores an operator's decision to skip an event that the outbox keeps failing to publish. */
-  public CompletionStage<Done> skip(String machineId, long sequenceNr) {
-    return outbox.skipEvent(machineId, sequenceNr);
-  }
-
-  /** Returns the endless stream of one partition's messages. Materialize it only once. */
-  public Source<MessageBatch, NotUsed> read(
-      OwnedPartition ownedPartition,
-      BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> toMessages) {
-    int partition = ownedPartition.partition().partition();
+  @Override
+  public Source<Entry<M>, NotUsed> read(int partition, long committedOffset, int leaderEpoch) {
     // The previous owner may have crashed after its commit, before advancing the compaction limit.
-    lastApplicationOffsets.put(partition, ownedPartition.startOffset());
-    EventRetrier retrier =
-        new EventRetrier(system(), invoker, "outbox/" + outbox.outboxName(), topic(), partition);
-    CompletionStage<PartitionReader> reader = Node.of(system()).client().reader(topic(), partition);
-    return Source.completionStage(
-            reader.thenCombine(
-                outbox.findResumeOffset(
-                    partition, ownedPartition.startOffset(), ownedPartition.startEpoch()),
-                PartitionReader::source))
+    lastApplicationOffsets.put(partition, committedOffset);
+    CompletionStage<PartitionReader> reader =
+        Node.of(type.system()).client().reader(partitions.topic(), partition);
+    CompletionStage<Long> start =
+        partitions.findResumeOffset(partition, committedOffset, leaderEpoch);
+    return Source.completionStage(reader.thenCombine(start, this::readWhileActive))
         .flatMapConcat(records -> records)
-        .mapAsync(1, record -> convertRecord(retrier, record, toMessages))
+        .map(this::toEntry)
         .watchTermination(
             (started, ended) -> {
               ForeignStages.detach(ended)
-                  .whenComplete(
-                      (done, failure) -> {
-                        retrier.stop();
-                        reader.thenAccept(PartitionReader::stop);
-                      });
+                  .whenComplete((done, failure) -> reader.thenAccept(PartitionReader::stop));
               return started;
             });
   }
 
-  /**
-   * Returns the messages to publish for one record, and retries until the application's function
-   * succeeds or the event is skipped. A record that is not an event has no messages.
-   */
-  private CompletionStage<MessageBatch> convertRecord(
-      EventRetrier retrier,
-      ConsumerRecord<ByteBuffer, ByteBuffer> record,
-      BiFunction<String, Object, List<ProducerRecord<ByteBuffer, ByteBuffer>>> toMessages) {
+  /** Returns the records from an offset on, and fails if the outbox is retired or has expired. */
+  private Source<ConsumerRecord<ByteBuffer, ByteBuffer>, NotUsed> readWhileActive(
+      PartitionReader reader, long startOffset) {
+    ByteBuffer registrationKey = OutboxRequest.registrationKey(partitions.outboxName());
+    AtomicLong nextOffset = new AtomicLong(startOffset);
+    return reader
+        .source(startOffset)
+        .batchWeighted(
+            MAX_BATCH_BYTES,
+            it -> RECORD_OVERHEAD_BYTES + (it.value() == null ? 0 : it.value().remaining()),
+            first -> new ArrayList<>(List.of(first)),
+            (batch, next) -> {
+              batch.add(next);
+              return batch;
+            })
+        .mapAsync(
+            1,
+            batch -> {
+              var last = batch.get(batch.size() - 1);
+              long offsetCount = last.offset() + 1 - nextOffset.getAndSet(last.offset() + 1);
+              if (offsetCount == batch.size()
+                  && batch.stream().noneMatch(it -> registrationKey.equals(it.key()))) {
+                return CompletableFuture.completedFuture(batch);
+              }
+              // An outbox that is active now has lost no events in records that it fetched earlier.
+              return setCompactionLimit(last.partition(), 0).thenApply(limit -> batch);
+            })
+        .mapConcat(batch -> batch);
+  }
+
+  private Entry<M> toEntry(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
     ByteBuffer key =
         Objects.requireNonNull(record.key(), "every record in a state machine topic has a key");
     if (MachineRecords.isMachineKey(key)) {
       lastApplicationOffsets.put(record.partition(), record.offset());
-    } else if (outbox.isRetiredBy(key, record.value())) {
-      throw new IllegalStateException("outbox '%s' was retired".formatted(outbox.outboxName()));
     }
-    long nextOffset = record.offset() + 1;
     Payload payload = MachineRecords.eventOf(record.value(), record.headers());
     if (payload == null) {
-      return CompletableFuture.completedFuture(
-          new MessageBatch(nextOffset, record.leaderEpoch(), List.of()));
+      return new Entry<>(record.offset() + 1, record.leaderEpoch(), List.of());
     }
     String machineId = StandardCharsets.UTF_8.decode(key.duplicate()).toString();
-    long sequenceNr = StreamLinkHeader.requireIn(record.headers()).sequenceNr();
-    var event =
-        new MachineEvent<>(
+    Event<M> event =
+        new Event<>(
+            machineId,
+            StreamLinkHeader.requireIn(record.headers()).sequenceNr(),
+            record.offset(),
             () -> toMessages.apply(machineId, type.logic().decodeEvent(payload)),
-            () -> outbox.reportFailure(machineId, sequenceNr, record.offset()));
-    return retrier
-        .deliver(machineId, sequenceNr, event)
-        .thenApply(
-            outcome -> new MessageBatch(nextOffset, record.leaderEpoch(), outcome.results()));
-  }
-
-  /**
-   * A state machine's event, as {@link EventRetrier} attempts it.
-   *
-   * @param sendFailure sends an idempotent request that both records the failure and returns
-   *     whether an operator has skipped the event
-   */
-  private record MachineEvent<R>(
-      Supplier<List<R>> messages, Supplier<CompletionStage<Boolean>> sendFailure)
-      implements EventRetrier.Event<R> {
-    @Override
-    public CompletionStage<Outcome<R>> handle() {
-      return CompletableFuture.completedFuture(
-          new Outcome<>(messages.get(), /* isPurged= */ false));
-    }
-
-    @Override
-    public CompletionStage<?> recordFailure() {
-      return sendFailure.get();
-    }
-
-    /**
-     * Looks up whether an operator has skipped the event. If the request fails, the event counts as
-     * pending, which is safe because state machines are never purged.
-     */
-    @Override
-    public CompletionStage<Status> readStatus() {
-      return sendFailure
-          .get()
-          .handle(
-              (isSkipped, failure) ->
-                  failure == null && isSkipped ? Status.SKIPPED : Status.PENDING);
-    }
+            /* isPurged= */ () -> CompletableFuture.completedFuture(false));
+    return new Entry<>(record.offset() + 1, record.leaderEpoch(), List.of(event));
   }
 }

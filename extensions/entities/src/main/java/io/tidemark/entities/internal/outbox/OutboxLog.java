@@ -1,46 +1,50 @@
 package io.tidemark.entities.internal.outbox;
 
-import akka.actor.typed.ActorSystem;
-import io.tidemark.client.ProducerRecord;
-import io.tidemark.client.TidemarkClient;
-import io.tidemark.internal.protocol.group.GroupRequestRules;
-import java.nio.ByteBuffer;
+import akka.NotUsed;
+import akka.stream.javadsl.Source;
+import io.tidemark.internal.readers.OutboxPartitions;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 
 /**
  * The topic from which a transactional outbox reads the events that it publishes. This is either
  * the replicated journal of entities or the topic of a state machine type. The interface hides the
- * difference, so that both share the code that commits transactions and protects unpublished events
- * from compaction.
+ * difference, so that both share the code that retries events, commits transactions, and protects
+ * unpublished events from compaction.
+ *
+ * @param <M> the type of the messages that the outbox publishes
  */
-public interface OutboxLog {
+public interface OutboxLog<M> {
   /**
-   * The messages to publish for the records just read, with the offset at which to resume and the
-   * leader epoch of the last record.
+   * One stored event.
+   *
+   * @param id the entity's persistence ID, or the state machine's ID
+   * @param messages deserializes the event, and invokes the application's function
+   * @param isPurged checks whether a purge has dropped the event since it was read
    */
-  record MessageBatch(
-      long nextOffset, int leaderEpoch, List<ProducerRecord<ByteBuffer, ByteBuffer>> messages) {}
-
-  ActorSystem<?> system();
-
-  /** Returns the outbox's name, which is unique in the cluster. */
-  String name();
+  record Event<M>(
+      String id,
+      long sequenceNr,
+      long offset,
+      Supplier<List<M>> messages,
+      Supplier<CompletionStage<Boolean>> isPurged) {}
 
   /**
-   * Returns the ID of the consumer group that divides the partitions among the nodes and stores the
-   * outbox's offsets.
+   * The events of one atomic write, with the offset at which to resume and the leader epoch of the
+   * record before that offset. An entry without events reports progress past other records.
    */
-  default String groupId() {
-    return GroupRequestRules.OUTBOX_PREFIX + name();
-  }
+  record Entry<M>(long nextOffset, int leaderEpoch, List<Event<M>> events) {}
 
-  String topic();
+  OutboxPartitions partitions();
 
-  int partitionCount();
-
-  /** Returns the node's client, once the node has started. */
-  CompletionStage<TidemarkClient> client();
+  /**
+   * Returns the endless stream of a partition's entries after those that are already published. It
+   * fails instead of skipping events if the outbox has expired. Materialize it only once.
+   *
+   * @param leaderEpoch the leader epoch of the record before the committed offset
+   */
+  Source<Entry<M>, NotUsed> read(int partition, long committedOffset, int leaderEpoch);
 
   /**
    * Registers the outbox, raises the offset from which compaction must keep its events, and returns
@@ -53,4 +57,7 @@ public interface OutboxLog {
    * such as compaction limits.
    */
   CompletionStage<Long> lastApplicationOffset(int partition);
+
+  /** Creates the kind of exception with which this topic rejects an invalid request. */
+  RuntimeException invalidRequest(String message);
 }

@@ -33,16 +33,16 @@ public final class RunningOutboxes implements Extension {
    *
    * @throws IllegalStateException if an outbox with the same name already runs on this node
    */
-  public void register(OutboxLog log, SharedKillSwitch killSwitch) {
-    if (byName.putIfAbsent(log.name(), killSwitch) != null) {
+  public void register(String name, SharedKillSwitch killSwitch) {
+    if (byName.putIfAbsent(name, killSwitch) != null) {
       throw new IllegalStateException(
           "outbox '%s' already runs on this node; stop it first, or choose another name"
-              .formatted(log.name()));
+              .formatted(name));
     }
   }
 
   /** Unregisters an outbox, unless a newer one has taken its name in the meantime. */
-  public void unregister(OutboxLog log, SharedKillSwitch killSwitch) {
-    byName.remove(log.name(), killSwitch);
+  public void unregister(String name, SharedKillSwitch killSwitch) {
+    byName.remove(name, killSwitch);
   }
 }

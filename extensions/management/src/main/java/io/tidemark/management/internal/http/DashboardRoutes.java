@@ -285,7 +285,7 @@ public final class DashboardRoutes {
       case "PUT command" -> MachineRoutes.sendCommand(apiRequest);
       case "DELETE type" -> MachineRoutes.removeType(apiRequest);
       case "DELETE lock" -> MachineRoutes.releaseLock(apiRequest, system);
-      case "PUT skip" -> EntityHistory.skipOutboxEvent(apiRequest);
+      case "PUT skip" -> ReaderRoutes.skipEvent(apiRequest);
       case "PUT reader" -> ReaderRoutes.setStatus(apiRequest, Registration.Status.ACTIVE);
       case "DELETE reader" -> ReaderRoutes.setStatus(apiRequest, Registration.Status.RETIRED);
       case "PUT level" -> RepairRoutes.raiseFeatureLevel(apiRequest);

@@ -11,7 +11,7 @@ import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.projection.Stages;
-import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.readers.OutboxPartitions;
 import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.internal.readers.Registration.Status;
 import java.time.Duration;
@@ -20,7 +20,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
-import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 
 /**
@@ -52,34 +51,19 @@ public record Readers(Node node) {
                 .thenApply(hasOffsets -> isRegistered || hasOffsets));
   }
 
-  /** Retires or resumes an outbox of entities. */
-  public CompletionStage<Boolean> setOutboxStatus(
-      JournalPartitions journal, String name, Status status) {
-    String topic = journal.journal().topic();
-    return setStatus(journal, ReaderId.OUTBOX_PREFIX + name, status)
-        .thenCompose(
-            isKnown ->
-                deleteGroupIfRetired(journal.journal().outboxName(name), topic, status)
-                    .thenApply(done -> isKnown));
-  }
-
-  /**
-   * Retires or resumes an outbox of state machines.
-   *
-   * @param setInPartition changes the outbox's status in one partition of the topic
-   */
-  public CompletionStage<Boolean> setOutboxStatus(
-      String topic,
-      int partitions,
-      String name,
-      Status status,
-      IntFunction<CompletionStage<Boolean>> setInPartition) {
-    return anyOf(IntStream.range(0, partitions).boxed().toList(), setInPartition::apply)
-        .thenCompose(
-            isKnown ->
-                deleteGroupIfRetired(
-                        GroupRequestRules.machineOutboxName(name, topic), topic, status)
-                    .thenApply(done -> isKnown));
+  /** Retires or resumes an outbox. Retiring it also deletes its consumer group. */
+  public CompletionStage<Boolean> setOutboxStatus(OutboxPartitions outbox, Status status) {
+    CompletionStage<Boolean> registered =
+        anyOf(
+            IntStream.range(0, outbox.partitionCount()).boxed().toList(),
+            partition -> outbox.setStatus(partition, status));
+    if (status != Status.RETIRED) {
+      return registered;
+    }
+    return registered.thenCompose(
+        isKnown ->
+            deleteGroup(outbox.groupId(), outbox.topic(), DELETE_ATTEMPTS)
+                .thenApply(done -> isKnown));
   }
 
   private static CompletionStage<Boolean> setStatus(
@@ -93,13 +77,6 @@ public record Readers(Node node) {
   private static <T> CompletionStage<Boolean> anyOf(
       List<T> elements, Function<T, CompletionStage<Boolean>> operation) {
     return Stages.traverse(elements, operation).thenApply(results -> results.contains(true));
-  }
-
-  private CompletionStage<Done> deleteGroupIfRetired(String outbox, String topic, Status status) {
-    if (status != Status.RETIRED) {
-      return CompletableFuture.completedFuture(Done.done());
-    }
-    return deleteGroup(GroupRequestRules.OUTBOX_PREFIX + outbox, topic, DELETE_ATTEMPTS);
   }
 
   /**

@@ -1,4 +1,4 @@
-package io.tidemark.entities.internal.handler;
+package io.tidemark.entities.internal.outbox;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -24,6 +24,7 @@ class ReaderRestarterTest {
   private void failTwice(String what) throws InterruptedException {
     Semaphore attempts = new Semaphore(0);
     ReaderRestarter.restartWithBackoff(
+            system,
             what,
             () -> {
               attempts.release();

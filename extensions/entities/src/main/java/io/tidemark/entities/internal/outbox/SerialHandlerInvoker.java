@@ -1,4 +1,4 @@
-package io.tidemark.entities.internal.handler;
+package io.tidemark.entities.internal.outbox;
 
 import akka.Done;
 import java.time.Duration;
@@ -6,6 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
@@ -14,23 +15,17 @@ import java.util.function.Supplier;
  * several partitions that are read in parallel. This class is thread-safe.
  *
  * <p>A handler that never completes must not block all partitions. After a time limit, the
- * invocation is therefore reported as {@link Overdue}, and the next one starts while it is still
- * running.
+ * invocation is therefore reported as failing, and the next one starts while it is still running.
  */
 public final class SerialHandlerInvoker {
-  /** Signals that an invocation has exceeded the time limit and is still running. */
-  public static final class Overdue extends RuntimeException {
-    Overdue(Duration timeLimit) {
-      super("its handler has not completed for %s s".formatted(timeLimit.toSeconds()));
-    }
-  }
+  /** How long an invocation of a handler may run before it is reported as failing. */
+  public static final Duration HANDLER_TIME_LIMIT = Duration.ofSeconds(30);
 
   /**
    * One invocation of the handler, which may still be queued or running.
    *
    * @param result completes with the handler's result, however long that takes
-   * @param timeLimitedResult completes like the result, but fails with {@link Overdue} at the time
-   *     limit
+   * @param timeLimitedResult completes like the result, but fails with a timeout at the time limit
    */
   public record Invocation<T>(
       CompletableFuture<T> result, CompletableFuture<T> timeLimitedResult) {}
@@ -77,9 +72,12 @@ public final class SerialHandlerInvoker {
                 executor);
     result.whenComplete((value, failure) -> ended.complete(null));
     return new Invocation<>(
-        result,
-        ended.thenCompose(
-            done ->
-                result.isDone() ? result : CompletableFuture.failedFuture(new Overdue(timeLimit))));
+        result, ended.thenCompose(done -> result.isDone() ? result : failAsOverdue()));
+  }
+
+  private <T> CompletableFuture<T> failAsOverdue() {
+    return CompletableFuture.failedFuture(
+        new TimeoutException(
+            "its handler has not completed for %s s".formatted(timeLimit.toSeconds())));
   }
 }

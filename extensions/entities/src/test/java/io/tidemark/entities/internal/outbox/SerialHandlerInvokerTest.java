@@ -1,4 +1,4 @@
-package io.tidemark.entities.internal.handler;
+package io.tidemark.entities.internal.outbox;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeoutException;
 import org.junit.jupiter.api.Test;
 
 class SerialHandlerInvokerTest {
@@ -32,7 +33,7 @@ class SerialHandlerInvokerTest {
 
     assertEquals("b", calls.invoke(() -> CompletableFuture.completedFuture("b")).result().join());
     assertInstanceOf(
-        SerialHandlerInvoker.Overdue.class,
+        TimeoutException.class,
         assertThrows(CompletionException.class, hanging.timeLimitedResult()::join).getCause());
     first.complete("a");
     assertEquals("a", hanging.result().join());
