@@ -332,7 +332,7 @@ class JournalQueriesTest {
             event -> {
               seen.add(event);
               if (seen.size() == 1) {
-                result(ReplicatedJournal.get(system).purge("Cut|Aa"));
+                result(ReplicatedJournal.get(system).purgeAndDropUnread("Cut|Aa"));
               }
               return event;
             });

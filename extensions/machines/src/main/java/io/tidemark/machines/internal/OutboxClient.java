@@ -4,7 +4,6 @@ import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.readers.OutboxPartitions;
-import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.internal.readers.Registration;
 import io.tidemark.machines.internal.core.OutboxRequest;
 import io.tidemark.machines.internal.core.OutboxRequest.FindResumeOffset;
@@ -23,11 +22,6 @@ import java.util.concurrent.CompletionStage;
 public record OutboxClient(
     RuntimeRequestSender sender, String topic, int partitionCount, String outboxName)
     implements OutboxPartitions {
-  @Override
-  public String reader() {
-    return ReaderId.OUTBOX_PREFIX + outboxName;
-  }
-
   @Override
   public String uniqueName() {
     return GroupRequestRules.machineOutboxName(outboxName, topic);

@@ -9,8 +9,13 @@ import java.util.concurrent.CompletionStage;
  * and needs none of the application's code, so that outboxes and operators' requests share it.
  */
 public interface OutboxPartitions {
+  /** Returns the name that the application has given to the outbox. */
+  String outboxName();
+
   /** Returns the name that operators see, such as {@code outbox/orders}. */
-  String reader();
+  default String reader() {
+    return ReaderId.OUTBOX_PREFIX + outboxName();
+  }
 
   /** Returns the outbox's name in a form that is unique in the cluster. */
   String uniqueName();

@@ -67,10 +67,12 @@ final class MachineOutboxCompactionLimits {
 
   final ReaderRegistry readers;
   private final MemoryAccount memory;
-  private final Map<String, FailedEvent> committedFailures = new HashMap<>();
 
-  /** The failures including the leader's uncommitted changes. It is empty on a follower. */
-  private final Map<String, FailedEvent> latestFailures = new HashMap<>();
+  /**
+   * The committed failures. If the leader overwrites an uncommitted one, the outbox reports it
+   * again at its next retry.
+   */
+  private final Map<String, FailedEvent> failures = new HashMap<>();
 
   /** The log to append to, or null unless this replica is the leader. */
   private @Nullable ReplicatedStateLog log;
@@ -102,7 +104,7 @@ final class MachineOutboxCompactionLimits {
       if (key.equals(OutboxRequest.registrationKey(outbox))) {
         readers.apply(Registration.decode(record.requireValue()));
       } else {
-        committedFailures.put(outbox, FailedEvent.decode(record.requireValue()));
+        failures.put(outbox, FailedEvent.decode(record.requireValue()));
       }
     }
   }
@@ -113,13 +115,11 @@ final class MachineOutboxCompactionLimits {
 
   void becomeLeader(ReplicatedStateLog log) {
     this.log = log;
-    latestFailures.putAll(committedFailures);
     readers.becomeLeader(log);
   }
 
   void stepDown() {
     log = null;
-    latestFailures.clear();
     readers.stepDown();
   }
 
@@ -177,7 +177,7 @@ final class MachineOutboxCompactionLimits {
    * Stores the event at which an outbox is stuck, and returns whether an operator has skipped it.
    */
   private boolean recordFailure(String outbox, ReportFailure request) {
-    FailedEvent current = latestFailures.getOrDefault(outbox, FailedEvent.NONE);
+    FailedEvent current = failures.getOrDefault(outbox, FailedEvent.NONE);
     long offset = Math.min(request.eventOffset(), requireLog().nextOffset());
     boolean isSkipped = current.isSkipped() && current.offset() == offset;
     if (readers.find(idOf(outbox)) != null) {
@@ -188,7 +188,7 @@ final class MachineOutboxCompactionLimits {
 
   /** Marks an event as skipped. Returns false if the outbox is not stuck at that event. */
   private boolean skipEvent(String outbox, SkipEvent request) {
-    FailedEvent current = latestFailures.getOrDefault(outbox, FailedEvent.NONE);
+    FailedEvent current = failures.getOrDefault(outbox, FailedEvent.NONE);
     boolean isStuck =
         current.eventHash().equals(hashOf(request.event()))
             && current.offset() >= register(outbox, /* limit= */ 0);
@@ -203,7 +203,7 @@ final class MachineOutboxCompactionLimits {
   }
 
   private void appendFailure(String outbox, FailedEvent event) {
-    if (!event.equals(latestFailures.put(outbox, event))) {
+    if (!event.equals(failures.get(outbox))) {
       ByteBuffer key = MachineRecords.key(OutboxRequest.RECORD_KIND, "failure", outbox);
       requireLog().append(key, event.encode(), List.of(), null);
     }
@@ -219,14 +219,13 @@ final class MachineOutboxCompactionLimits {
     out.addEpochs(epochs);
     readers.writeCheckpoint(out.fields);
     out.fields.writeList(
-        committedFailures.entrySet(),
+        failures.entrySet(),
         (to, it) -> to.writeString(it.getKey()).writeBytes(it.getValue().encode()));
   }
 
   void readCheckpoint(CheckpointReader in) {
     epochs = in.readEpochs();
     readers.readCheckpoint(in.fields);
-    in.fields.readList(
-        it -> committedFailures.put(it.readString(), FailedEvent.decode(it.readBytes())));
+    in.fields.readList(it -> failures.put(it.readString(), FailedEvent.decode(it.readBytes())));
   }
 }

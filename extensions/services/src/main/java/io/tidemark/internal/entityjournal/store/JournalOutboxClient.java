@@ -8,7 +8,6 @@ import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.readers.OutboxPartitions;
-import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.record.Record;
 import java.nio.ByteBuffer;
@@ -27,11 +26,6 @@ import java.util.concurrent.CompletionStage;
  */
 public record JournalOutboxClient(JournalPartitions journal, String outboxName)
     implements OutboxPartitions {
-  @Override
-  public String reader() {
-    return ReaderId.OUTBOX_PREFIX + outboxName;
-  }
-
   @Override
   public String uniqueName() {
     return journal.journal().outboxName(outboxName);
