@@ -1,9 +1,9 @@
 package io.tidemark.machines.internal;
 
+import io.tidemark.cluster.internal.hosting.OutboxPartitions;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
-import io.tidemark.internal.readers.OutboxPartitions;
 import io.tidemark.internal.readers.Registration;
 import io.tidemark.machines.internal.core.OutboxRequest;
 import io.tidemark.machines.internal.core.OutboxRequest.FindResumeOffset;

@@ -1,12 +1,12 @@
 package io.tidemark.entities.internal.outbox;
 
 import akka.actor.typed.ActorSystem;
+import io.tidemark.cluster.internal.hosting.OutboxPartitions;
 import io.tidemark.entities.internal.outbox.OutboxLog.Event;
 import io.tidemark.entities.internal.outbox.SerialHandlerInvoker.Invocation;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.readers.OutboxPartitions;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;

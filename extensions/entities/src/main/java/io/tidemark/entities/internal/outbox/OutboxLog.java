@@ -2,7 +2,7 @@ package io.tidemark.entities.internal.outbox;
 
 import akka.NotUsed;
 import akka.stream.javadsl.Source;
-import io.tidemark.internal.readers.OutboxPartitions;
+import io.tidemark.cluster.internal.hosting.OutboxPartitions;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;

@@ -41,6 +41,7 @@ public final class ReaderRestarter {
         BACKOFF,
         () ->
             Source.lazySource(source::get)
+                .mapMaterializedValue(started -> NotUsed.getInstance())
                 .watchTermination(
                     (started, ended) ->
                         ForeignStages.detach(ended)

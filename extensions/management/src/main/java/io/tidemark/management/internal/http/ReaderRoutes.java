@@ -1,13 +1,13 @@
 package io.tidemark.management.internal.http;
 
 import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.cluster.internal.hosting.JournalOutboxClient;
+import io.tidemark.cluster.internal.hosting.OutboxPartitions;
 import io.tidemark.cluster.internal.hosting.Readers;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.common.Acl.Operation;
-import io.tidemark.internal.entityjournal.store.JournalOutboxClient;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.readers.OutboxPartitions;
 import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.internal.readers.Registration.Status;
 import io.tidemark.internal.security.ReservedResources;

@@ -11,7 +11,6 @@ import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.projection.Stages;
-import io.tidemark.internal.readers.OutboxPartitions;
 import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.internal.readers.Registration.Status;
 import java.time.Duration;

@@ -67,7 +67,7 @@ public record EntityStream(JournalPartitions partitions, StreamId id, long asOfO
    * Creates a request that reads a stream backwards from its last record with one record in each
    * page, for callers that usually need only the newest record.
    */
-  static StreamWalk recordByRecord(StreamHead head, long minSequenceNr) {
+  public static StreamWalk recordByRecord(StreamHead head, long minSequenceNr) {
     return new StreamWalk(
         head.offset(), /* minOffset= */ 0, minSequenceNr, /* maxBytes= */ 0, Integer.MAX_VALUE);
   }
@@ -152,7 +152,7 @@ public record EntityStream(JournalPartitions partitions, StreamId id, long asOfO
   }
 
   /** Reads the next page of the stream's records, newest first. */
-  CompletionStage<StreamPage> readPage(StreamWalk walk) {
+  public CompletionStage<StreamPage> readPage(StreamWalk walk) {
     if (walk.hasEnded()) {
       return CompletableFuture.completedFuture(StreamPage.EMPTY);
     }

@@ -1,13 +1,13 @@
-package io.tidemark.internal.entityjournal.store;
+package io.tidemark.cluster.internal.hosting;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.store.EntityStream;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.readers.OutboxPartitions;
 import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.record.Record;
 import java.nio.ByteBuffer;
@@ -81,7 +81,7 @@ public record JournalOutboxClient(JournalPartitions journal, String outboxName)
         .readHead(partitionOf(id), failureKey())
         .thenCompose(
             head ->
-                new EntityStream(journal, id)
+                new EntityStream(journal, id, JournalCommand.ANY)
                     .readPage(EntityStream.recordByRecord(head, /* minSequenceNr= */ 0)))
         .thenApply(
             page -> {

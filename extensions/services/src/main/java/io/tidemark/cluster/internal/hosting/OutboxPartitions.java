@@ -1,6 +1,8 @@
-package io.tidemark.internal.readers;
+package io.tidemark.cluster.internal.hosting;
 
 import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.Registration;
 import java.util.concurrent.CompletionStage;
 
 /**

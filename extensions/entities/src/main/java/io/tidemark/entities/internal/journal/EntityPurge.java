@@ -1,4 +1,4 @@
-package io.tidemark.internal.entityjournal.store;
+package io.tidemark.entities.internal.journal;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
@@ -6,6 +6,8 @@ import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.StreamId.Kind;
 import io.tidemark.internal.entityjournal.projection.Stages;
+import io.tidemark.internal.entityjournal.store.EventStore;
+import io.tidemark.internal.entityjournal.store.StateStore;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -43,8 +45,9 @@ public record EntityPurge(String persistenceId, boolean dropsUnread) {
   }
 
   private CompletionStage<Contents> readContents(JournalPartitions journal) {
+    int partition = journal.journal().partitionOf(Kind.EVENTS.of(persistenceId));
     List<Kind> kinds = List.of(Kind.values());
-    return Stages.traverse(kinds, it -> new EntityStream(journal, it.of(persistenceId)).readHead())
+    return Stages.traverse(kinds, it -> journal.readHead(partition, it.of(persistenceId).key()))
         .thenApply(heads -> kinds.stream().filter(it -> heads.get(it.ordinal()).offset() >= 0))
         .thenApply(stored -> new Contents(journal, stored.toList()));
   }
