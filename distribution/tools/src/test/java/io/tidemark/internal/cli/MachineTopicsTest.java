@@ -17,21 +17,19 @@ import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.internal.hosting.JournalOutboxClient;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalCommand;
-import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.entityjournal.store.SkippedEventStore;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineException;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
 import io.tidemark.machines.Query;
-import io.tidemark.machines.internal.OutboxClient;
 import io.tidemark.machines.internal.StartedMachineType;
 import io.tidemark.machines.internal.core.MachinesStatus;
 import io.tidemark.management.TidemarkDashboard;
@@ -133,30 +131,19 @@ class MachineTopicsTest {
 
   @Test
   void skip_event_command_accepts_only_the_journal_event_on_which_the_outbox_failed() {
-    SkippedEventStore skips =
-        new SkippedEventStore(Services.of(Node.of(TIDEMARK.node(1))).journal(), "outbox/o");
-    ScannedRecord write =
-        new ScannedRecord(
-            StreamId.Kind.EVENTS.of("A|a & b"),
-            /* offset= */ 7,
-            /* epoch= */ 0,
-            /* link= */ null,
-            /* status= */ null,
-            /* value= */ null);
-    join(skips.recordFailure(write, 2));
+    var outbox = new JournalOutboxClient(Services.of(Node.of(TIDEMARK.node(1))).journal(), "o");
+    assertFalse(join(outbox.reportFailure("A|a & b", 2, 7)));
 
     assertEquals(1, run("skip-event", "outbox/o", "A|a & b", "3"));
-    assertFalse(join(skips.isSkipped(write, 2)));
+    assertFalse(join(outbox.reportFailure("A|a & b", 2, 7)));
     assertEquals(0, run("skip-event", "outbox/o", "A|a & b", "2"));
-    assertTrue(join(skips.isSkipped(write, 2)));
+    assertTrue(join(outbox.reportFailure("A|a & b", 2, 7)));
   }
 
   @Test
   void skip_event_command_accepts_only_the_state_machine_event_on_which_the_outbox_failed() {
     var type = MachineType.of("published", 0).withPartitions(1);
-    var outbox =
-        new OutboxClient(
-            StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).sender(), "o");
+    var outbox = StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).outboxClient("o");
     join(outbox.setCompactionLimit(0, 0));
     assertFalse(join(outbox.reportFailure("a & b", 2, 1)));
 
@@ -174,9 +161,7 @@ class MachineTopicsTest {
             /* isNewInstance= */ false,
             0);
     var type = MachineType.of("retiring", 0).withPartitions(1);
-    var outbox =
-        new OutboxClient(
-            StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).sender(), "o");
+    var outbox = StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).outboxClient("o");
     join(journal.runCommand(3, projection));
     join(outbox.setCompactionLimit(0, 0));
 

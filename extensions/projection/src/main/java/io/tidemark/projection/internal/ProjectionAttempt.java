@@ -1,7 +1,7 @@
 package io.tidemark.projection.internal;
 
 import static akka.projection.OffsetVerification.verificationSuccess;
-import static io.tidemark.entities.internal.handler.EventHandlerRunner.HANDLER_TIME_LIMIT;
+import static io.tidemark.entities.internal.outbox.SerialHandlerInvoker.HANDLER_TIME_LIMIT;
 
 import akka.Done;
 import akka.actor.typed.ActorSystem;

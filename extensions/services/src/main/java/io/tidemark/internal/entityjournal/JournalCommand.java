@@ -118,12 +118,7 @@ public sealed interface JournalCommand {
    *     case compaction waits again for a reader whose progress had become unknown
    */
   record RegisterReader(ReaderId reader, boolean isNewInstance, long limit)
-      implements JournalCommand {
-    /** Returns whether this command or a scan has failed because the reader must not read. */
-    public static boolean isRefusal(Throwable failure) {
-      return failure instanceof JournalException it && it.error() == ErrorCode.INVALID_CONFIG;
-    }
-  }
+      implements JournalCommand {}
 
   /** Retires a reader, or resumes an expired one. It is accepted if the name is registered. */
   record SetReaderStatus(String name, Registration.Status status) implements JournalCommand {}

@@ -117,7 +117,7 @@ public final class ReaderRegistry {
   }
 
   /** Returns why a registration with the same name excludes a reader, or null if it does not. */
-  private static @Nullable String conflictWith(Registration other, ReaderId id) {
+  private @Nullable String conflictWith(Registration other, ReaderId id) {
     if (!other.id().equals(id) && other.status() != Status.RETIRED) {
       if (id.isByTag() && other.id().isByTag()) {
         return null;
@@ -125,7 +125,7 @@ public final class ReaderRegistry {
       return "%s has read %s, so it would skip or repeat some of %s. Give it a new name"
           .formatted(id.name(), other.id().selection(), id.selection());
     }
-    return other.refusal();
+    return other.refusal(context.topicName());
   }
 
   private double usedRatio() {
