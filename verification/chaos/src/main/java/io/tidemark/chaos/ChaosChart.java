@@ -7,8 +7,8 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Draws the SVG timeline of a chaos test, so that latency spikes and resource leaks can be matched
- * to injected faults. It plots each workload's latency and each node's heap, threads and open
- * files, and shades the periods in which a fault was active.
+ * to injected faults. It plots each workload's latency and each node's heap, threads, open files
+ * and disk usage, and shades the periods in which a fault was active.
  */
 public final class ChaosChart {
   private static final int LEFT_MARGIN = 70;
@@ -21,6 +21,9 @@ public final class ChaosChart {
   private static final List<String> NODE_COLORS = List.of("#0072b2", "#d55e00", "#009e73");
   private static final List<Integer> TICK_SECONDS = List.of(5, 10, 30, 60, 300, 1_800, 7_200);
 
+  /** A longer run is squeezed into the same width, and names its faults only in tooltips. */
+  private static final int MAX_LABELLED_SECONDS = 600;
+
   private final ChaosRunLog log;
   private final StringBuilder svg = new StringBuilder();
   private final double seconds;
@@ -30,7 +33,7 @@ public final class ChaosChart {
   private ChaosChart(ChaosRunLog log) {
     this.log = log;
     this.seconds = Math.max(1, log.secondsAt(log.endNanos));
-    this.width = (int) Math.min(20_000, Math.max(1_000, 2.5 * seconds));
+    this.width = (int) Math.max(1_000, 2.5 * Math.min(seconds, MAX_LABELLED_SECONDS));
   }
 
   public static String render(ChaosRunLog log, String title) {
@@ -39,7 +42,7 @@ public final class ChaosChart {
 
   private String draw(String title) {
     int bottom =
-        TOP_MARGIN + (log.timelines.size() + 3) * PANEL_PITCH - (PANEL_PITCH - PANEL_HEIGHT);
+        TOP_MARGIN + (log.timelines.size() + 4) * PANEL_PITCH - (PANEL_PITCH - PANEL_HEIGHT);
     appendSvg(
         "<svg xmlns='http://www.w3.org/2000/svg' width='%d' height='%d' font-family='sans-serif'"
             + " font-size='11'><rect width='100%%' height='100%%' fill='white'/>",
@@ -48,13 +51,14 @@ public final class ChaosChart {
         "<text x='%d' y='22' font-size='15' font-weight='bold'>%s</text>", LEFT_MARGIN, title);
     appendSvg(
         "<text x='%d' y='40' fill='#555'>Latency of the operations that began at a time: the longest"
-            + " (dark) and the mean (light). Faults are shaded, and name their node.</text>",
+            + " (dark) and the mean (light). Faults are shaded.</text>",
         LEFT_MARGIN);
     log.faultPeriods.forEach(span -> shadeFault(span, bottom));
     log.timelines.forEach(this::drawLatencies);
     drawResourceUsage("heap after a collection, MiB", it -> it.heapBytes() / (double) (1 << 20));
     drawResourceUsage("threads", NodeResourceSample::threads);
     drawResourceUsage("open files and sockets", NodeResourceSample::openFiles);
+    drawResourceUsage("data directory, MiB", it -> it.diskBytes() / (double) (1 << 20));
     drawTimeAxis(bottom);
     return svg.append("</svg>\n").toString();
   }
@@ -80,6 +84,9 @@ public final class ChaosChart {
         bottom - TOP_MARGIN + 22,
         color,
         span.fault());
+    if (seconds > MAX_LABELLED_SECONDS) {
+      return;
+    }
     double labelX = span.fault().startMs() == 0 ? x + 6 : Math.max(x + 20, xOf(span.endNanos()));
     appendSvg(
         "<text transform='translate(%.1f %d) rotate(-55)' fill='%s'>%s</text>",

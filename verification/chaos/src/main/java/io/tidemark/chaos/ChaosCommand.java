@@ -16,6 +16,7 @@ import io.tidemark.chaos.workload.OperationTimeline;
 import io.tidemark.chaos.workload.ViolationKind;
 import io.tidemark.internal.cli.Subcommand;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -227,7 +228,20 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
   private static NodeResourceSample sampleResources(BenchCluster bench, int id) throws Exception {
     JvmCounters counters = bench.processCountsOf(id, true);
     return new NodeResourceSample(
-        System.nanoTime(), id, counters.heapBytes(), counters.threads(), counters.openFiles());
+        System.nanoTime(),
+        id,
+        counters.heapBytes(),
+        counters.threads(),
+        counters.openFiles(),
+        sizeOf(bench.nodes().dataDirectoryOf(id).toFile()));
+  }
+
+  /** Returns the size of a file or folder. Files that the node deletes meanwhile count as empty. */
+  private static long sizeOf(File file) {
+    File[] children = file.listFiles();
+    return children == null
+        ? file.length()
+        : Stream.of(children).mapToLong(ChaosCommand::sizeOf).sum();
   }
 
   private RunResults buildResults(ChaosRunLog log) {

@@ -74,16 +74,17 @@ public final class ChaosRunLog {
   }
 
   public String resourcesAsCsv() {
-    StringBuilder csv = new StringBuilder("seconds,node,heapBytes,threads,openFiles\n");
+    StringBuilder csv = new StringBuilder("seconds,node,heapBytes,threads,openFiles,diskBytes\n");
     for (NodeResourceSample it : resources) {
       csv.append(
-          "%s,%s,%s,%s,%s\n"
+          "%s,%s,%s,%s,%s,%s\n"
               .formatted(
                   Math.round(secondsAt(it.timeNanos())),
                   it.node(),
                   it.heapBytes(),
                   it.threads(),
-                  it.openFiles()));
+                  it.openFiles(),
+                  it.diskBytes()));
     }
     return csv.toString();
   }

@@ -8,7 +8,8 @@ public final class ChaosWorkloads {
 
   public static List<ChaosWorkload> all() {
     return List.of(
-        new NativeClientWorkload(),
+        new NativeClientWorkload("native", /* isExpiring= */ false),
+        new NativeClientWorkload("retention", /* isExpiring= */ true),
         new ConsumerGroupWorkload(),
         new KafkaClientWorkload(),
         new TransactionWorkload(),

@@ -30,7 +30,9 @@ import java.util.stream.IntStream;
  * PartitionHistory} for each partition records what was acknowledged and consumed. {@link #check}
  * compares those histories with the log, and the replicas with each other.
  *
- * <p>A record's key is its sequence number within the partition, and its value is the send time.
+ * <p>A record's key is its sequence number within the partition, and its value is the send time. If
+ * the topic's records expire, the log cannot be read again at the end, so the records that the
+ * consumer received count as its content.
  */
 final class CheckedTopic {
   /** The number of partitions, which lets each node lead one. */
@@ -42,19 +44,30 @@ final class CheckedTopic {
    */
   private static final long DELIVERY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /** Far longer than any outage, because a record that expires unread would count as lost. */
+  private static final Map<String, String> EXPIRY = Map.of("retention-time", "10 m");
+
+  private static final String EXPIRING_VALUE = "x".repeat(2_048);
+
   private final ProcessCluster cluster;
   private final String name;
+  private final boolean isExpiring;
   private final ViolationLog historyViolations = new ViolationLog();
   private final List<PartitionHistory> histories;
 
   CheckedTopic(ProcessCluster cluster, String name) throws Exception {
+    this(cluster, name, /* isExpiring= */ false);
+  }
+
+  CheckedTopic(ProcessCluster cluster, String name, boolean isExpiring) throws Exception {
     this.cluster = cluster;
+    this.isExpiring = isExpiring;
     this.name = name;
     this.histories =
         IntStream.range(0, PARTITIONS)
             .mapToObj(it -> new PartitionHistory(name + "-" + it, historyViolations))
             .toList();
-    create(cluster, name, Map.of());
+    create(cluster, name, isExpiring ? EXPIRY : Map.of());
   }
 
   static void create(ProcessCluster cluster, String name, Map<String, String> configs)
@@ -76,8 +89,8 @@ final class CheckedTopic {
   }
 
   ProducerRecord<String, String> newRecord(int partition, int sequenceNumber) {
-    return new ProducerRecord<>(
-        name, partition, String.valueOf(sequenceNumber), String.valueOf(System.nanoTime()));
+    String value = isExpiring ? EXPIRING_VALUE : String.valueOf(System.nanoTime());
+    return new ProducerRecord<>(name, partition, String.valueOf(sequenceNumber), value);
   }
 
   /**
@@ -123,8 +136,11 @@ final class CheckedTopic {
    * record once and in order.
    */
   void recordOrderedDelivery(ConsumerRecord<String, String> record) {
-    history(record.partition())
-        .recordOrderedDelivery(Integer.parseInt(record.key()), record.offset());
+    int sequenceNumber = Integer.parseInt(record.key());
+    history(record.partition()).recordOrderedDelivery(sequenceNumber, record.offset());
+    if (isExpiring) {
+      history(record.partition()).recordStored(sequenceNumber, record.offset());
+    }
   }
 
   /**
@@ -133,7 +149,9 @@ final class CheckedTopic {
    */
   void check(ViolationLog violations) throws Exception {
     for (int partition = 0; partition < PARTITIONS; partition++) {
-      readBack(partition);
+      if (!isExpiring) {
+        readBack(partition);
+      }
     }
     long deadlineNanos = System.nanoTime() + DELIVERY_TIMEOUT_NANOS;
     while (!histories.stream().allMatch(PartitionHistory::hasConsumerCaughtUp)
@@ -142,7 +160,9 @@ final class CheckedTopic {
     }
     histories.forEach(PartitionHistory::check);
     violations.addAll(historyViolations);
-    compareReplicas(cluster, name, violations);
+    if (!isExpiring) {
+      compareReplicas(cluster, name, violations);
+    }
   }
 
   private void readBack(int partition) throws Exception {

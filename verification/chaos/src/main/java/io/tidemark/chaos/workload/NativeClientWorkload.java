@@ -16,21 +16,31 @@ import java.util.stream.IntStream;
  * The chaos test's workload for Tidemark's own idempotent producer and consumer. The consumer is
  * never restarted, so it must receive every record exactly once and in order. The reported latency
  * is the time until a record is acknowledged.
+ *
+ * <p>The workload {@code retention} does the same with larger records that expire, so that a long
+ * run shows whether retention keeps freeing disk space during faults.
  */
 final class NativeClientWorkload implements ChaosWorkload {
+  private final String name;
+  private final boolean isExpiring;
   private CheckedTopic topic;
   private Producer<String, String> producer;
   private RepeatingTask writer;
   private Consumer.DrainingControl<?> reader;
 
+  NativeClientWorkload(String name, boolean isExpiring) {
+    this.name = name;
+    this.isExpiring = isExpiring;
+  }
+
   @Override
   public String name() {
-    return "native";
+    return name;
   }
 
   @Override
   public void start(ProcessCluster cluster, OperationTimeline timeline) throws Exception {
-    topic = new CheckedTopic(cluster, name());
+    topic = new CheckedTopic(cluster, name, isExpiring);
     producer = Producer.create(CheckedTopic.producerSettings(cluster));
     writer = new RepeatingTask(name(), Duration.ofMillis(40), () -> write(timeline));
     TopicPartition[] partitions =

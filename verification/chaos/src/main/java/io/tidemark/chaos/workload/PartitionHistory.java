@@ -74,7 +74,7 @@ final class PartitionHistory {
 
   /**
    * Notes that a record is in the log, and reports it if it is duplicated or out of order. Call it
-   * at the end of the test for each record, in offset order.
+   * for each record, in offset order.
    */
   synchronized void recordStored(int sequenceNumber, long offset) {
     if (stored.get(sequenceNumber)) {
@@ -102,9 +102,10 @@ final class PartitionHistory {
     return true;
   }
 
-  /** Returns whether the consumer has reached the last stored record. */
+  /** Returns whether the consumer has reached the last stored or acknowledged record. */
   synchronized boolean hasConsumerCaughtUp() {
-    return highestStored < 0 || delivered.get(highestStored);
+    int last = Math.max(highestStored, acknowledged.length() - 1);
+    return last < 0 || delivered.get(last);
   }
 
   synchronized BitSet storedSequenceNumbers() {
