@@ -267,7 +267,7 @@ public final class DivergenceTimeline {
     TopicDescription current =
         cluster()
             .awaitTopic(
-                "running nodes in sync",
+                "metadata up to date",
                 TOPIC,
                 it -> it.partitions().stream().anyMatch(this::isMetadataCurrent));
     environment.progress().endLine();

@@ -95,21 +95,6 @@ public final class ProcessCluster {
   public TopicDescription awaitInSync(String progressLabel, String topic, Duration timeout)
       throws Exception {
     Set<List<Integer>> started = new HashSet<>();
-    return awaitTopic(
-        progressLabel, topic, timeout, description -> areAllReplicasRunning(description, started));
-  }
-
-  /**
-   * Waits until the topic's description meets the condition. Fails if a node exits unexpectedly.
-   */
-  public TopicDescription awaitTopic(
-      String progressLabel, String topic, Predicate<TopicDescription> condition) throws Exception {
-    return awaitTopic(progressLabel, topic, TIMEOUT, condition);
-  }
-
-  private TopicDescription awaitTopic(
-      String progressLabel, String topic, Duration timeout, Predicate<TopicDescription> condition)
-      throws Exception {
     return poll(
         progressLabel,
         timeout,
@@ -119,8 +104,16 @@ public final class ProcessCluster {
               progressLabel,
               countFullyReplicatedPartitions(description),
               description.partitions().size());
-          return condition.test(description);
+          return areAllReplicasRunning(description, started);
         });
+  }
+
+  /**
+   * Waits until the topic's description meets the condition. Fails if a node exits unexpectedly.
+   */
+  public TopicDescription awaitTopic(
+      String label, String topic, Predicate<TopicDescription> condition) throws Exception {
+    return poll(label, TIMEOUT, () -> client.describeTopic(topic), condition);
   }
 
   /** Waits until a broker's description of the cluster meets the condition. */
