@@ -110,7 +110,10 @@ public final class BenchCluster {
         benchmark);
   }
 
-  /** Runs a benchmark on a second cluster, whose nodes have the three includes of the README. */
+  /**
+   * Runs a benchmark on a second cluster, whose nodes have the includes for entities with fast
+   * failover.
+   */
   public RunResults runBesideWithFastFailover(
       ClusterOptions options, NodeOptions settings, Benchmark benchmark) throws Exception {
     BenchCluster second = new BenchCluster(options, options.security(), settings, progress);

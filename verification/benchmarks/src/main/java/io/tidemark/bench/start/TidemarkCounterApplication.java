@@ -8,7 +8,10 @@ import io.tidemark.machines.Machines;
 
 /** Runs the README's counter on a new single node, and prints its first reply. */
 public final class TidemarkCounterApplication {
-  /** The README's configuration, with placeholders for the port and the protocol. */
+  /**
+   * The README's configuration with entities and fast failover. The port and the protocol are
+   * placeholders.
+   */
   static final String SETTINGS =
       """
       include required(classpath("tidemark-node.conf"))

@@ -46,10 +46,13 @@ public final class Charts {
     }
     Path home = Path.of(System.getProperty("benchmark.home"));
     Path target = args.length == 1 ? Path.of(args[0]) : home.resolve("docs/images");
-    List<Comparison> all = read(home.resolve("verification/benchmarks/results"));
+    Path results = home.resolve("verification/benchmarks/results");
+    List<Comparison> all = read(results);
     // The overview compares rates. Latencies appear only in the detailed charts.
     List<Comparison> rates = all.stream().filter(it -> !it.lowerIsBetter()).toList();
     Files.writeString(target.resolve("chart-ratios.svg"), ratios(rates));
+    // These come from other builds or had unequal batch sizes, so the overview leaves them out.
+    all.addAll(read(results.resolve("details")));
     for (Map.Entry<String, List<Comparison>> chart :
         all.stream().collect(groupingBy(Comparison::chart)).entrySet()) {
       Files.writeString(target.resolve("chart-" + chart.getKey() + ".svg"), bars(chart.getValue()));
@@ -88,7 +91,7 @@ public final class Charts {
         MARGIN,
         47,
         "note",
-        "Default settings unless marked as tuned. Median and range of alternating runs on one host.");
+        "One build, one host, and default settings unless marked as tuned. Median and range of alternating runs.");
     int y = 56;
     for (String peer : PEERS) {
       if (all.stream().allMatch(it -> it.speedAgainst(peer).isEmpty())) {
