@@ -1,5 +1,6 @@
 package io.tidemark.cluster;
 
+import akka.annotation.ApiMayChange;
 import akka.annotation.DoNotInherit;
 import java.time.Duration;
 import java.time.Instant;
@@ -9,6 +10,7 @@ import java.time.Instant;
  * cluster, so that other nodes could take over its sharded entities.
  */
 @DoNotInherit
+@ApiMayChange
 public interface Failover {
   /** Returns when the node was removed from the Akka cluster. */
   Instant at();

@@ -1,5 +1,6 @@
 package io.tidemark.cluster;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.cluster.internal.FailoverHistory;
 import java.time.Duration;
 import java.time.Instant;
@@ -10,6 +11,7 @@ import java.util.List;
  * metrics and dashboards. It stays empty unless the application has enabled fast failover with
  * {@code entity-failover.conf}.
  */
+@ApiMayChange
 public final class Failovers {
   private final FailoverHistory history;
 

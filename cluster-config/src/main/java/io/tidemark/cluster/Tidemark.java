@@ -7,6 +7,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
+import akka.annotation.ApiMayChange;
 import com.typesafe.config.Config;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.internal.FailoverHistory;
@@ -190,6 +191,7 @@ public final class Tidemark implements Extension {
   }
 
   /** Returns the entity failovers that this node has observed. */
+  @ApiMayChange
   public Failovers failovers() {
     return failovers;
   }

@@ -108,6 +108,22 @@ class ApiTest {
   }
 
   @Test
+  void each_public_type_of_a_module_that_may_change_is_marked() throws IOException {
+    List<Path> unmarked = new ArrayList<>();
+    for (String name : packages) {
+      if (name.matches("io\\.tidemark\\.(projection|migration|management|testkit)\\b.*")) {
+        list(foldersOf(name).get(0)).stream()
+            .filter(Files::isRegularFile)
+            .filter(source -> ProjectTree.read(source).contains("\npublic "))
+            .filter(source -> !ProjectTree.read(source).contains("\n@ApiMayChange\n"))
+            .forEach(unmarked::add);
+      }
+    }
+
+    assertThat(unmarked).as("types without @ApiMayChange").isEmpty();
+  }
+
+  @Test
   void no_api_signature_uses_a_completion_stage_or_future_of_void() {
     assertThat(
             api.stream()

@@ -1,5 +1,6 @@
 package io.tidemark.cluster.internal;
 
+import akka.actor.AddressFromURIString;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
@@ -88,6 +89,21 @@ public final class HostSettingsCheck {
     ArterySettings.checkHeaderCompression(config);
     AutoStartPolicy.readMode(config);
     checkDirectMemory(config, DirectMemory.LIMIT);
+  }
+
+  /**
+   * Checks that the actor system has the same name as one of its seed nodes, if it has any. Akka
+   * lets only systems of the same name form a cluster, but would keep trying to join forever.
+   */
+  public static void checkSeedNodes(Config config, String systemName) {
+    List<String> seeds = config.getStringList("akka.cluster.seed-nodes");
+    if (!seeds.isEmpty()
+        && seeds.stream()
+            .noneMatch(seed -> AddressFromURIString.parse(seed).system().equals(systemName))) {
+      throw new IllegalArgumentException(
+          "The actor system is named '%s', but akka.cluster.seed-nodes is %s, so it could never join the cluster. Use the same name in ActorSystem.create and before the @ of each seed node"
+              .formatted(systemName, seeds));
+    }
   }
 
   /**

@@ -15,6 +15,17 @@ class HostSettingsCheckTest {
   }
 
   @Test
+  void a_system_name_that_only_some_seed_nodes_share_is_accepted() {
+    Config config =
+        included("akka.cluster.seed-nodes = [\"akka://store@a:25520\", \"akka://shop@b:25520\"]");
+
+    HostSettingsCheck.checkSeedNodes(config, "shop");
+
+    assertThatThrownBy(() -> HostSettingsCheck.checkSeedNodes(config, "Shop"))
+        .hasMessageContainingAll("'Shop'", "store@a:25520", "shop@b:25520");
+  }
+
+  @Test
   void a_missing_include_is_reported_with_the_line_to_add() {
     assertThatThrownBy(() -> HostSettingsCheck.check(ConfigFactory.load()))
         .hasMessageEndingWith("include required(classpath(\"tidemark-node.conf\"))");

@@ -4,6 +4,7 @@ import akka.Done;
 import akka.NotUsed;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
+import akka.annotation.ApiMayChange;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.stream.KillSwitches;
 import akka.stream.SharedKillSwitch;
@@ -72,6 +73,7 @@ import java.util.function.Function;
  * the event is retried and reported in the cluster's status until it succeeds or you {@link #skip}
  * it. Later events of the same partition wait, while other partitions continue.
  */
+@ApiMayChange
 public final class Outbox {
   private static final int MAX_RECORDS_IN_TRANSACTION = 10_000;
 

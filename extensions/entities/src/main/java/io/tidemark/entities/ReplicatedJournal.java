@@ -5,6 +5,7 @@ import akka.NotUsed;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
+import akka.annotation.ApiMayChange;
 import akka.japi.Pair;
 import akka.persistence.query.Offset;
 import akka.stream.javadsl.Sink;
@@ -196,6 +197,7 @@ public final class ReplicatedJournal {
    * @param timeout how long to wait before the stage fails with {@link ErrorCode#REQUEST_TIMED_OUT}
    * @param <I> the type of the instance's ID
    */
+  @ApiMayChange
   public <I> CompletionStage<Done> awaitProjection(
       String persistenceId,
       I instance,

@@ -2,10 +2,8 @@ package io.tidemark.entities;
 
 import static io.tidemark.entities.SharedNode.result;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
@@ -16,17 +14,8 @@ import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import akka.stream.javadsl.Sink;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.Consumer;
-import io.tidemark.client.ConsumerSettings;
-import io.tidemark.client.NewTopic;
-import io.tidemark.client.Producer;
-import io.tidemark.client.ProducerRecord;
-import io.tidemark.client.ProducerSettings;
-import io.tidemark.client.Subscriptions;
-import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.PartitionSharding;
-import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.entities.EntitiesExamplesTest.Account;
 import io.tidemark.jvm.ProjectTree;
@@ -34,14 +23,11 @@ import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineRef;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
-import io.tidemark.serialization.Deserializer;
-import io.tidemark.serialization.Serializer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -50,18 +36,21 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The examples of README.md, on a node with the settings that it shows. */
+/**
+ * Runs the short examples of README.md on a node with the settings that it shows. The first,
+ * complete program has its own test in the core, {@code ReadmeProgramTest}.
+ */
 class ReadmeExamplesTest {
   private static ActorSystem<Void> system;
 
-  private final CompletableFuture<String> confirmed = new CompletableFuture<>();
-  private final CompletableFuture<String> prepared = new CompletableFuture<>();
-
   @BeforeAll
   static void startNode(@TempDir Path dir) throws IOException {
+    String journalInclude = "include required(classpath(\"tidemark-journal.conf\"))";
+    assertTrue(ProjectTree.read("README.md").contains(journalInclude));
     String settings =
         blocks("hocon")
             .get(0)
+            .replaceFirst("\\R", "\n" + journalInclude + "\n")
             .replace("25520", "" + FreePorts.find(1).get(0))
             .replace("data/node-1", "\"" + dir.resolve("node-1") + "\"");
     Config config = ConfigFactory.parseString(settings).withFallback(ConfigFactory.load());
@@ -72,50 +61,6 @@ class ReadmeExamplesTest {
   static void stopNode() {
     system.terminate();
     result(system.getWhenTerminated());
-  }
-
-  @Test
-  void a_consumer_reads_the_order_that_a_producer_has_written() {
-    TidemarkClient client = Tidemark.get(system).client();
-    Producer<String, String> producer =
-        Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()));
-    var order = new ProducerRecord<>("orders", "customer-7", "two cups of tea");
-
-    client
-        .ensureTopic(NewTopic.of("orders", 1)) // one partition, with up to three replicas
-        .thenCompose(topic -> producer.send(order))
-        .whenComplete(
-            (metadata, failure) -> {
-              if (failure == null) {
-                confirmOrder(order, metadata.offset());
-              } else {
-                reportUnconfirmedOrder(order, failure);
-              }
-            });
-
-    assertEquals("customer-7 at offset 0", result(confirmed));
-
-    CompletionStage<Done> consuming =
-        Consumer.plainSource(
-                ConsumerSettings.create(client, Deserializer.string(), Deserializer.string()),
-                Subscriptions.assignmentFromEarliest(new TopicPartition("orders", 0)))
-            .runWith(Sink.foreach(record -> prepareOrder(record.key(), record.value())), system);
-
-    assertEquals("two cups of tea for customer-7", result(prepared));
-    assertFalse(consuming.toCompletableFuture().isDone());
-    result(producer.close());
-  }
-
-  private void confirmOrder(ProducerRecord<String, String> order, long offset) {
-    confirmed.complete(order.key() + " at offset " + offset);
-  }
-
-  private void reportUnconfirmedOrder(ProducerRecord<String, String> order, Throwable failure) {
-    confirmed.completeExceptionally(new AssertionError("Could not send " + order, failure));
-  }
-
-  private void prepareOrder(String customer, String order) {
-    prepared.complete(order + " for " + customer);
   }
 
   @Test
@@ -191,13 +136,13 @@ class ReadmeExamplesTest {
   }
 
   @Test
-  void every_java_example_of_the_readme_appears_in_this_class() throws IOException {
+  void every_short_java_example_of_the_readme_appears_in_this_class() throws IOException {
     String source =
         Files.readString(Path.of("src/test/java/io/tidemark/entities/ReadmeExamplesTest.java"));
 
-    List<String> examples = blocks("java");
+    List<String> examples = blocks("java").stream().skip(1).toList();
 
-    assertEquals(5, examples.size());
+    assertEquals(2, examples.size());
     for (String example : examples) {
       assertTrue(source.replaceAll("\\s", "").contains(example.replaceAll("\\s", "")), example);
     }

@@ -218,6 +218,7 @@ public final class Machines implements Extension {
    *
    * @param type the name of the state machine type
    */
+  @ApiMayChange
   public ParkedWork parkedWork(String type) {
     return new ParkedWork(type, clientForTopic.apply(TopicName.MACHINES + type)::submit, timeout);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.machines;
 
+import akka.annotation.ApiMayChange;
 import akka.annotation.DoNotInherit;
 
 /**
@@ -9,6 +10,7 @@ import akka.annotation.DoNotInherit;
  * add methods.
  */
 @DoNotInherit
+@ApiMayChange
 public interface ParkedWorkItem {
   /** Returns the ID of the state machine to which the work belongs. */
   String machineId();

@@ -2,6 +2,7 @@ package io.tidemark.management;
 
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.javadsl.Adapter;
+import akka.annotation.ApiMayChange;
 import akka.http.javadsl.server.Route;
 import io.tidemark.management.internal.http.DashboardRouteProvider;
 
@@ -15,6 +16,7 @@ import io.tidemark.management.internal.http.DashboardRouteProvider;
  * Route route = authenticateBasic("admin", authenticator, user -> dashboard.routes(user, true));
  * }</pre>
  */
+@ApiMayChange
 public final class TidemarkDashboard {
   private final DashboardRouteProvider provider;
 

@@ -4,6 +4,7 @@ import akka.Done;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
+import akka.annotation.ApiMayChange;
 import akka.event.NoLogging;
 import akka.http.javadsl.Http;
 import akka.http.javadsl.ServerBinding;
@@ -30,6 +31,7 @@ import java.util.concurrent.CompletionStage;
  * <p>The health check {@code /ready} fails until the application has called {@code
  * Tidemark.markApplicationStarted}.
  */
+@ApiMayChange
 public final class TidemarkManagement {
   private static final String HTTP_SETTINGS_PREFIX = "akka.management.http.";
 

@@ -1,6 +1,7 @@
 package io.tidemark.management;
 
 import akka.Done;
+import akka.annotation.ApiMayChange;
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;
@@ -48,6 +49,7 @@ import java.util.stream.Stream;
  * The active controller also counts the partitions without a leader, and is the only node that
  * counts the brokers. To obtain the cluster's totals, sum these gauges over all nodes.
  */
+@ApiMayChange
 public final class TidemarkMetrics implements MeterBinder {
   private final Node node;
   private final ClusterMonitor monitor;

@@ -1,5 +1,6 @@
 package io.tidemark.management;
 
+import akka.annotation.ApiMayChange;
 import io.opentelemetry.api.OpenTelemetry;
 import io.opentelemetry.api.trace.Span;
 import io.opentelemetry.api.trace.SpanBuilder;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  * tracing.process(record, () -> ship(record.value()));
  * }</pre>
  */
+@ApiMayChange
 public final class TidemarkTracing {
   private static final String PARTITION_ATTRIBUTE = "messaging.destination.partition.id";
   private static final String OFFSET_ATTRIBUTE = "messaging.tidemark.offset";

@@ -4,6 +4,7 @@ import akka.Done;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
+import akka.annotation.ApiMayChange;
 import akka.projection.ProjectionContext;
 import akka.projection.ProjectionId;
 import akka.projection.javadsl.AtLeastOnceFlowProjection;
@@ -51,6 +52,7 @@ import java.util.function.Supplier;
  * instance can no longer save its progress, and restarts from the stored offset. In a restored
  * cluster, no handler starts until an operator has confirmed the restore.
  */
+@ApiMayChange
 public final class TidemarkProjection {
   private TidemarkProjection() {}
 

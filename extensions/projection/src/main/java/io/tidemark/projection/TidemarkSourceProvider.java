@@ -1,6 +1,7 @@
 package io.tidemark.projection;
 
 import akka.NotUsed;
+import akka.annotation.ApiMayChange;
 import akka.projection.MergeableOffset;
 import akka.projection.javadsl.SourceProvider;
 import akka.stream.javadsl.Source;
@@ -48,6 +49,7 @@ import scala.concurrent.Future;
  * To continue elsewhere, pass the result of {@link #offset(TopicPartition, long, int)} to {@code
  * ProjectionManagement.updateOffset}.
  */
+@ApiMayChange
 public final class TidemarkSourceProvider<K, V>
     extends SourceProvider<MergeableOffset<String>, ConsumerRecord<K, V>>
     implements akka.projection.scaladsl.SourceProvider<

@@ -27,6 +27,7 @@ final class Machines private (val asJava: machines.Machines) {
     new MachineSet(asJava.init(machineType.asJava, calls.asJava))
 
   /** Lists, retries and discards the failing timers of the type with this name. */
+  @ApiMayChange
   def parkedWork(machineType: String): ParkedWork = new ParkedWork(asJava.parkedWork(machineType))
 
   /**

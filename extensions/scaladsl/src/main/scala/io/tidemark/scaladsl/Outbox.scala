@@ -1,6 +1,7 @@
 package io.tidemark.scaladsl
 
 import akka.Done
+import akka.annotation.ApiMayChange
 import io.tidemark.entities
 import io.tidemark.scaladsl.internal.Conversions._
 import scala.concurrent.Future
@@ -10,6 +11,7 @@ import scala.jdk.CollectionConverters._
  * Publishes the events of state machines to topics. It requires the dependency `tidemark-entities`.
  * See `io.tidemark.entities.Outbox` for the full contract.
  */
+@ApiMayChange
 final class Outbox private (val asJava: entities.Outbox) {
 
   /** Stops publishing on this node. The other nodes take over its partitions. */

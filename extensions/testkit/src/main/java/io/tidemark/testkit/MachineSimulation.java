@@ -2,6 +2,7 @@ package io.tidemark.testkit;
 
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.javadsl.Adapter;
+import akka.annotation.ApiMayChange;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.Query;
 import io.tidemark.testkit.internal.simulation.MachineSimulationRunner;
@@ -26,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param <S> the type of the state
  */
+@ApiMayChange
 public final class MachineSimulation<S> {
   /**
    * A rule for the replies to one class of commands.

@@ -66,6 +66,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Every simulation draws new seeds. To reproduce a failure, set the system property {@value
  * #SEED} to the seed in the error message.
  */
+@ApiMayChange
 public final class MachineTestKit {
   /** The name of the system property that restricts simulations to one given seed. */
   public static final String SEED = MachineSimulationRunner.SEED_PROPERTY;
@@ -106,7 +107,6 @@ public final class MachineTestKit {
    * test's thread, and the kit does not wait for other threads. Return a completed stage, or a
    * stage that the test completes itself. Their retry policies apply in virtual time.
    */
-  @ApiMayChange
   public MachineTestKit withExternalCalls(ExternalCalls stubs) {
     externalCallStubs = Objects.requireNonNull(stubs, "stubs");
     return this;
@@ -221,7 +221,6 @@ public final class MachineTestKit {
   }
 
   /** Returns the sorted IDs in a list that was declared with {@link MachineType#withList}. */
-  @ApiMayChange
   public List<String> list(MachineType<?, ?> type, String name) {
     return ensureStarted().machines(type).list(name);
   }

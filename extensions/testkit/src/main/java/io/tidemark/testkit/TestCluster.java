@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import akka.actor.typed.ActorSystem;
+import akka.annotation.ApiMayChange;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
@@ -43,6 +44,7 @@ import org.junit.jupiter.api.extension.ExtensionContext;
  * waits for the cluster fails after one minute. Methods that need the nodes throw an {@link
  * IllegalStateException} before {@code start} and after {@code close}.
  */
+@ApiMayChange
 public abstract class TestCluster
     implements BeforeAllCallback,
         AfterAllCallback,

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.annotation.ApiMayChange;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.TidemarkClient;
@@ -45,6 +46,7 @@ import org.jspecify.annotations.Nullable;
  * methods that wait for the cluster, such as {@link #awaitReady}, fail and show the end of the
  * node's log.
  */
+@ApiMayChange
 public final class TidemarkProcesses extends TestCluster {
   /**
    * How long a node may take to become ready. It is generous, because several JVMs start at the

@@ -3,6 +3,7 @@ package io.tidemark.testkit;
 import static java.util.Objects.requireNonNull;
 
 import akka.actor.typed.ActorSystem;
+import akka.annotation.ApiMayChange;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.testkit.internal.nodes.ConditionPoller;
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * through Akka's remoting. A test that calls {@link #disconnect} or {@link #isolate} must create
  * the test kit with {@link #withNetworkFaults}.
  */
+@ApiMayChange
 public final class TidemarkTestKit extends TestCluster {
   private final TestNodeSettings settings;
   private final boolean networkFaults;

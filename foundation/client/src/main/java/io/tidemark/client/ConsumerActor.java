@@ -503,14 +503,19 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       removePendingCommit(committed.token()).complete(Done.getInstance());
     } else if (effect instanceof GroupMemberEffect.CommitFailed failed) {
       removePendingCommit(failed.token())
-          .completeExceptionally(new GroupException(failed.error(), groupId, failed.reason()));
+          .completeExceptionally(groupFailure(failed.error(), failed.reason()));
     } else if (effect instanceof GroupMemberEffect.Rejected rejected) {
-      failStream(new GroupException(rejected.error(), groupId, rejected.reason()));
+      failStream(groupFailure(rejected.error(), rejected.reason()));
     } else if (effect instanceof GroupMemberEffect.Left) {
       hasLeftGroup = true;
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
+  }
+
+  private GroupException groupFailure(ErrorCode error, String reason) {
+    return new GroupException(
+        error, groupId, setup.settings().client().nodes().explain(error, reason));
   }
 
   private CompletableFuture<Done> removePendingCommit(long token) {

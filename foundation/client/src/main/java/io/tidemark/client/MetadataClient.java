@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import io.tidemark.client.internal.TopicDiscovery;
+import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
@@ -31,9 +32,11 @@ final class MetadataClient {
   private static final Duration CONTROLLER_RETRY_AFTER = Duration.ofSeconds(5);
   private static final Duration METADATA_RETRY_AFTER = Duration.ofSeconds(3);
 
+  private final ClusterNodes nodes;
   private final RequestRetrier retrier;
 
-  MetadataClient(RequestRetrier retrier) {
+  MetadataClient(ClusterNodes nodes, RequestRetrier retrier) {
+    this.nodes = nodes;
     this.retrier = retrier;
   }
 
@@ -70,15 +73,7 @@ final class MetadataClient {
   CompletionStage<ControllerResponse> sendToController(
       ControllerRequest request,
       BiFunction<ErrorCode, String, RuntimeException> noResponseException) {
-    return RequestRetrier.mapNoResponse(
-            retrier.askAnyBroker(
-                ControllerAnswered.class,
-                replyTo -> new AskController(0, request, replyTo),
-                CONTROLLER_RETRY_AFTER,
-                reply -> !reply.response().error().isRetriable()),
-            noResponse ->
-                noResponseException.apply(noResponse.timedOutOrClosed(), noResponse.getMessage()))
-        .thenApply(ControllerAnswered::response);
+    return askController(request, error -> !error.isRetriable(), noResponseException);
   }
 
   /**
@@ -87,6 +82,21 @@ final class MetadataClient {
    */
   private CompletionStage<ControllerResponse> sendToController(
       @Nullable String topic, ControllerRequest request, Predicate<ErrorCode> isFinal) {
+    return askController(
+        request,
+        isFinal,
+        (error, reason) ->
+            new TopicException(
+                error,
+                topic,
+                "%s; it is unknown whether this %s was done"
+                    .formatted(reason, request.getClass().getSimpleName())));
+  }
+
+  private CompletionStage<ControllerResponse> askController(
+      ControllerRequest request,
+      Predicate<ErrorCode> isFinal,
+      BiFunction<ErrorCode, String, RuntimeException> noResponseException) {
     return RequestRetrier.mapNoResponse(
             retrier.askAnyBroker(
                 ControllerAnswered.class,
@@ -94,12 +104,13 @@ final class MetadataClient {
                 CONTROLLER_RETRY_AFTER,
                 reply -> isFinal.test(reply.response().error())),
             noResponse ->
-                new TopicException(
-                    noResponse.timedOutOrClosed(),
-                    topic,
-                    "%s; it is unknown whether this %s was done"
-                        .formatted(noResponse.getMessage(), request.getClass().getSimpleName())))
-        .thenApply(ControllerAnswered::response);
+                noResponseException.apply(noResponse.timedOutOrClosed(), noResponse.getMessage()))
+        .thenApply(
+            reply ->
+                reply.response() instanceof ControllerResponse.Failed failed
+                    ? new ControllerResponse.Failed(
+                        failed.error(), nodes.explain(failed.error(), failed.message()))
+                    : reply.response());
   }
 
   /** Creates a topic unless it exists, and returns its ID in either case. */

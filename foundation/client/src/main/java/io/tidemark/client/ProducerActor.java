@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
-  sealed interface Command {}
+  sealed interface Command extends DeadLetterSuppression {}
 
   /** The {@link SendQueue} has new records. */
   record DrainSendQueue() implements Command {}
@@ -70,7 +70,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private record RefreshMetadata() implements Command {}
 
   /** A batch has waited for the full linger time. Dead letters of this message are not logged. */
-  private record LingerExpired() implements Command, DeadLetterSuppression {}
+  private record LingerExpired() implements Command {}
 
   /** Interval of ticks while records are unacknowledged; the core decides what is due. */
   private static final Duration TICK_INTERVAL = Duration.ofMillis(10);
@@ -284,7 +284,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private Behavior<Command> scheduleTimers() {
     if (!isTickScheduled && !core.isIdle()) {
       isTickScheduled = true;
-      timers.startSingleTimer(new Tick(), TICK_INTERVAL);
+      getContext().scheduleOnce(TICK_INTERVAL, getContext().getSelf(), new Tick());
     }
     if (core.lingerDeadline() < lingerDeadline) {
       lingerDeadline = core.lingerDeadline();
@@ -312,7 +312,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
               topic,
               failure.partition(),
               failure.mayBeWritten(),
-              failure.reason()));
+              nodes.explain(failure.error(), failure.reason())));
     } else if (effect instanceof ProducerEffect.RequestMetadata) {
       nodes.describe(topic, metadataAdapter);
     } else if (effect instanceof ProducerEffect.RequestProducerId request) {

@@ -4,6 +4,7 @@ import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.Objects.requireNonNull;
 
 import akka.Done;
+import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
@@ -11,7 +12,6 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
-import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.client.internal.core.consumer.ReaderCore;
 import io.tidemark.client.internal.core.consumer.ReaderEffect;
 import io.tidemark.client.internal.transport.ClusterNodes;
@@ -43,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
-  sealed interface Command {}
+  sealed interface Command extends DeadLetterSuppression {}
 
   /** A request to the reader. Requests are handled one after the other. */
   sealed interface ReaderRequest extends Command {
@@ -97,7 +97,6 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private final int partition;
   private final @Nullable UUID requiredTopicId;
   private final ClusterNodes nodes;
-  private final TimerScheduler<Command> timers;
   private final ReaderCore core;
 
   private final ActorRef<TopicDescribed> metadataAdapter;
@@ -114,7 +113,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private boolean isTickScheduled;
 
-  private ReaderActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
+  private ReaderActor(ActorContext<Command> context, Setup setup) {
     super(context);
     context.setLoggerName(ReaderActor.class);
     this.topic = setup.topic();
@@ -122,7 +121,6 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     this.requiredTopicId = setup.source().requiredTopicId();
     this.nodes = setup.nodes();
     this.terminated = setup.terminated();
-    this.timers = timers;
     this.core = new ReaderCore(partition, setup.source().fixedBrokerId(), setup.source().rack());
     core.setIsolation(setup.source().isolation());
 
@@ -163,8 +161,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       CompletableFuture<Done> terminated) {}
 
   static Behavior<Command> create(Setup setup) {
-    return Behaviors.setup(
-        context -> Behaviors.withTimers(timers -> new ReaderActor(context, timers, setup)));
+    return Behaviors.setup(context -> new ReaderActor(context, setup));
   }
 
   @Override
@@ -273,7 +270,11 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
             .request()
             .result()
             .completeExceptionally(
-                new ReadException(lastFailure.error(), topic, partition, reason));
+                new ReadException(
+                    lastFailure.error(),
+                    topic,
+                    partition,
+                    nodes.explain(ErrorCode.REQUEST_TIMED_OUT, reason)));
       }
     }
     if (first != null && requests.peek() != first) {
@@ -291,7 +292,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     }
     if (!isTickScheduled && !core.isIdle()) {
       isTickScheduled = true;
-      timers.startSingleTimer(new Tick(), TICK_INTERVAL);
+      getContext().scheduleOnce(TICK_INTERVAL, getContext().getSelf(), new Tick());
     }
     return this;
   }

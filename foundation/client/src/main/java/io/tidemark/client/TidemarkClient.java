@@ -93,7 +93,7 @@ public final class TidemarkClient {
     this.maxBatchBytes = frameBytes - WireSerializer.OVERHEAD_BYTES;
     this.retrier = new RequestRetrier(nodes, apiTimeout);
     this.spawner = new ActorSpawner(system, CLIENTS_NAME + "-" + UUID.randomUUID());
-    this.metadata = new MetadataClient(retrier);
+    this.metadata = new MetadataClient(nodes, retrier);
     this.readers = new PartitionReaderFactory(nodes, spawner, pool, apiTimeout);
     this.shutdownTask =
         CoordinatedShutdown.get(system)

@@ -4,6 +4,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.Props;
 import io.tidemark.client.internal.core.producer.TransactionCore;
 import io.tidemark.client.internal.core.producer.TransactionEffect;
+import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.Uninterruptibly;
 import io.tidemark.internal.protocol.TransactionalProducer;
@@ -27,6 +28,7 @@ final class TransactionRunner {
       new TransactionEffect.Unknown(ErrorCode.CLIENT_CLOSED, "the actor system has terminated");
 
   private final String transactionalId;
+  private final ClusterNodes nodes;
   private final ActorRef<TransactionActor.Command> actor;
   private final CompletableFuture<Void> stopped = new CompletableFuture<>();
   private final AtomicInteger queuedCount = new AtomicInteger();
@@ -36,6 +38,7 @@ final class TransactionRunner {
 
   TransactionRunner(ProducerSettings<?, ?> settings) {
     this.transactionalId = settings.transactionalId();
+    this.nodes = settings.client().nodes();
     this.actor =
         settings
             .client()
@@ -127,7 +130,8 @@ final class TransactionRunner {
 
   private TransactionException failureOf(TransactionEffect effect) {
     TransactionEffect.Failure failure = (TransactionEffect.Failure) effect;
-    return new TransactionException(failure.error(), transactionalId, failure.reason());
+    return new TransactionException(
+        failure.error(), transactionalId, nodes.explain(failure.error(), failure.reason()));
   }
 
   /**

@@ -75,6 +75,7 @@ public final class ReplicaSharding {
   private static final int MAX_BUFFERED_MESSAGES = 100_000;
 
   private final ActorRef<ShardingEnvelope<ReplicaMessage>> region;
+  private final Cluster cluster;
   private final String entityIdSuffix;
 
   /**
@@ -85,9 +86,10 @@ public final class ReplicaSharding {
 
   private boolean isRegionRegistered;
 
-  private ReplicaSharding(ActorRef<ShardingEnvelope<ReplicaMessage>> region, long uid) {
+  private ReplicaSharding(ActorRef<ShardingEnvelope<ReplicaMessage>> region, Cluster cluster) {
     this.region = region;
-    this.entityIdSuffix = ":" + Long.toHexString(uid);
+    this.cluster = cluster;
+    this.entityIdSuffix = ":" + Long.toHexString(cluster.selfMember().uniqueAddress().longUid());
   }
 
   /**
@@ -122,8 +124,7 @@ public final class ReplicaSharding {
                     .withAllocationStrategy(
                         new BrokerShardAllocationStrategy(Adapter.toClassic(system), image)));
     FatalFailureMonitor.get(system).watch(Adapter.toClassic(region));
-    var sharding =
-        new ReplicaSharding(region, Cluster.get(system).selfMember().uniqueAddress().longUid());
+    var sharding = new ReplicaSharding(region, Cluster.get(system));
     var coordinator = new ReplicaCoordinator(system.classicSystem(), Adapter.toClassic(region));
     coordinator.whenRegistered().thenRun(sharding::sendBufferedMessages).thenRun(onRegistered);
     coordinator.stopOnFullClusterShutdown();
@@ -156,9 +157,14 @@ public final class ReplicaSharding {
   /**
    * Stops the region and its replicas without Akka's handoff. A handoff waits for all other
    * regions, even on crashed nodes, although none of them ever sends to this node's shard.
+   *
+   * <p>The only member of a cluster has nobody to wait for, and leaves the stop to Akka, whose own
+   * request to the region would otherwise be logged as a dead letter.
    */
   void stop() {
-    Adapter.toClassic(region).tell(PoisonPill.getInstance(), akka.actor.ActorRef.noSender());
+    if (cluster.state().members().size() != 1) {
+      Adapter.toClassic(region).tell(PoisonPill.getInstance(), akka.actor.ActorRef.noSender());
+    }
   }
 
   /**

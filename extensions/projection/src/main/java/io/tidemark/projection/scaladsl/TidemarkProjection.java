@@ -2,6 +2,7 @@ package io.tidemark.projection.scaladsl;
 
 import akka.Done;
 import akka.actor.ClassicActorSystemProvider;
+import akka.annotation.ApiMayChange;
 import akka.projection.ProjectionContext;
 import akka.projection.ProjectionId;
 import akka.projection.scaladsl.AtLeastOnceFlowProjection;
@@ -32,6 +33,7 @@ import scala.jdk.javaapi.FutureConverters;
  *   handler = () => new PopularityHandler(repository))
  * }</pre>
  */
+@ApiMayChange
 public final class TidemarkProjection {
   private TidemarkProjection() {}
 

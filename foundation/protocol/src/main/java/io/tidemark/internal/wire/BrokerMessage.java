@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
@@ -55,7 +56,7 @@ public sealed interface BrokerMessage {
       Map<Integer, String> brokers,
       List<Integer> unfenced,
       int controllerId)
-      implements ControlMessage {
+      implements ControlMessage, DeadLetterSuppression {
 
     /** Explains an {@link #error} that a retry cannot remove, and says what to do. */
     public String explainError() {

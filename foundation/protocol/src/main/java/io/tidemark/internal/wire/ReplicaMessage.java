@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.PartitionId;
@@ -17,14 +18,17 @@ import org.jspecify.annotations.Nullable;
  * metadata log, also use it for elections. The sender of an {@link Ask}, such as a produce or fetch
  * request, chooses a {@code requestId}, which the response repeats. A response that matches no
  * outstanding request is dropped.
+ *
+ * <p>Replicas and clients may stop at any time, and senders retry. Their requests, responses and
+ * local messages are therefore not logged as dead letters.
  */
 public sealed interface ReplicaMessage {
 
   /** Messages of the data path, with a hand-written binary format. */
-  sealed interface Data extends ReplicaMessage {}
+  sealed interface Data extends ReplicaMessage, DeadLetterSuppression {}
 
   /** Messages that are only sent within a node; each kind of replica has its own. */
-  non-sealed interface Local extends ReplicaMessage {}
+  non-sealed interface Local extends ReplicaMessage, DeadLetterSuppression {}
 
   /** A request from another actor. */
   record Ask(long requestId, ReplicaRequest<?> request, ActorRef<Reply> replyTo) implements Data {}
@@ -164,5 +168,5 @@ public sealed interface ReplicaMessage {
   /** The response of a controller. */
   @ControlMessage.Name("controller-answered")
   record ControllerAnswered(long requestId, ControllerResponse response)
-      implements ControlMessage {}
+      implements ControlMessage, DeadLetterSuppression {}
 }

@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.actor;
 
-import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.controller.decision.MetadataDecision;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -33,7 +32,7 @@ public interface ControllerBackups {
       BiConsumer<MetadataDecision, Consumer<ControllerResponse>> submit) {}
 
   /** Asks the controller's actor to run an action between two of its steps. */
-  record Callback(Runnable action) implements ReplicaMessage.Local, DeadLetterSuppression {}
+  record Callback(Runnable action) implements ReplicaMessage.Local {}
 
   /** Starts the work when this node becomes the active controller, and stops it afterwards. */
   void setActive(boolean active);

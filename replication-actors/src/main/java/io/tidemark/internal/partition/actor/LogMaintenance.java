@@ -1,6 +1,5 @@
 package io.tidemark.internal.partition.actor;
 
-import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.ReceiveBuilder;
@@ -27,11 +26,11 @@ import org.jspecify.annotations.Nullable;
 final class LogMaintenance {
   private record CheckRetention() implements ReplicaMessage.Local {}
 
-  private record CheckCompaction() implements ReplicaMessage.Local, DeadLetterSuppression {}
+  private record CheckCompaction() implements ReplicaMessage.Local {}
 
   private record CompactionStepCompleted(
       @Nullable CompactionStepResult progress, @Nullable Throwable failure)
-      implements ReplicaMessage.Local, DeadLetterSuppression {}
+      implements ReplicaMessage.Local {}
 
   private final ActorContext<ReplicaMessage> context;
   private final LogAccess log;

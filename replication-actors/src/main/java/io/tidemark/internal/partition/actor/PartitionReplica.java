@@ -1,6 +1,5 @@
 package io.tidemark.internal.partition.actor;
 
-import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.PostStop;
@@ -93,9 +92,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private record WrappedControllerResponse(ReplicaMessage.ControllerAnswered reply)
       implements ReplicaMessage.Local {}
 
-  private record TimePassed() implements ReplicaMessage.Local, DeadLetterSuppression {}
+  private record TimePassed() implements ReplicaMessage.Local {}
 
-  private record ExpireCache() implements ReplicaMessage.Local, DeadLetterSuppression {}
+  private record ExpireCache() implements ReplicaMessage.Local {}
 
   /**
    * Objects that all replicas of a node share.

@@ -1,6 +1,5 @@
 package io.tidemark.internal.partition.actor;
 
-import akka.actor.DeadLetterSuppression;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.partition.leader.Uploads;
 import io.tidemark.internal.partition.model.ReplicaInput;
@@ -44,8 +43,7 @@ public interface ReplicaBackups {
    *
    * @param input returns the input for the replica's core, and is called inside the actor
    */
-  record Completed(Supplier<ReplicaInput> input)
-      implements ReplicaMessage.Local, DeadLetterSuppression {}
+  record Completed(Supplier<ReplicaInput> input) implements ReplicaMessage.Local {}
 
   /**
    * Starts a {@link ReplicaEffect.UploadTask} or a {@link ReplicaEffect.ReadBackup}. The result

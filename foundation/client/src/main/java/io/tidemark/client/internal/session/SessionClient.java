@@ -73,6 +73,7 @@ public final class SessionClient {
   private record Tick() implements DeadLetterSuppression {}
 
   private final SubmissionQueue<SessionOperation> queue = new SubmissionQueue<>(this::reject);
+  private final ClusterNodes nodes;
   private final OperationMemoryLimiter operationMemory;
   private final ReplyMemoryLimiter replyMemory;
 
@@ -99,6 +100,7 @@ public final class SessionClient {
             localBroker,
             UUID.randomUUID().getLeastSignificantBits(),
             SessionRequest.SESSION_TIMEOUT_NANOS);
+    this.nodes = nodes;
     MemoryBudget memory = MemoryBudgetExtension.of(system);
     boolean isJournal = TopicName.isJournalTopic(topic);
     this.operationMemory =
@@ -110,8 +112,7 @@ public final class SessionClient {
             ActorFailurePolicy.FAIL_NODE.supervise(
                 Behaviors.setup(
                     context ->
-                        Behaviors.withTimers(
-                            timers -> new SessionActor(context, timers, nodes, setup)))),
+                        Behaviors.withTimers(timers -> new SessionActor(context, timers, setup)))),
             "tidemark-session-" + UUID.randomUUID(),
             // The journal's callbacks run in this actor, and must not hold up replication.
             isJournal ? Props.empty() : DispatcherSelector.fromConfig("tidemark.dispatcher"));
@@ -221,7 +222,7 @@ public final class SessionClient {
       Runnable fail =
           () -> {
             operationMemory.add(queueIndex, -size);
-            callback.onFailure(error, outcomeUnknown, reason);
+            callback.onFailure(error, outcomeUnknown, nodes.explain(error, reason));
           };
       callbacks.add(fail, callback.delivery(), callerTaskId);
     }
@@ -229,7 +230,6 @@ public final class SessionClient {
 
   private final class SessionActor extends AbstractBehavior<Object> implements SessionCore.Port {
     private final TimerScheduler<Object> timers;
-    private final ClusterNodes nodes;
     private final String topic;
     private final SessionCore core;
     private final PreciseTimer<Object> pacingTimer;
@@ -241,14 +241,10 @@ public final class SessionClient {
     private @Nullable Duration scheduledTickDelay;
 
     SessionActor(
-        ActorContext<Object> context,
-        TimerScheduler<Object> timers,
-        ClusterNodes nodes,
-        SessionCore.Setup setup) {
+        ActorContext<Object> context, TimerScheduler<Object> timers, SessionCore.Setup setup) {
       super(context);
       this.timers = timers;
       this.pacingTimer = new PreciseTimer<>(context.getSelf(), new Wake());
-      this.nodes = nodes;
       this.topic = setup.topic();
       this.core = new SessionCore(setup, this);
     }

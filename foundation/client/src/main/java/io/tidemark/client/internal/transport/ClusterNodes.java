@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
+import io.tidemark.client.internal.NodeOwnedClient;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.wire.BrokerMessage;
@@ -15,6 +16,7 @@ import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
@@ -23,6 +25,7 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -48,6 +51,7 @@ public final class ClusterNodes {
 
   private final BrokerTransport transport;
   private final BooleanSupplier isSystemTerminated;
+  private final Supplier<Optional<String>> localWaitReason;
 
   private final List<String> bootstrap;
   private final AtomicInteger rotationIndex = new AtomicInteger();
@@ -71,20 +75,28 @@ public final class ClusterNodes {
    * @param bootstrap {@code host:port} of the actor systems of some brokers; at least one
    */
   public ClusterNodes(ActorSystem<?> system, List<String> bootstrap) {
-    this(new ActorTransport(system), bootstrap, system.whenTerminated()::isCompleted);
+    this(
+        new ActorTransport(system),
+        bootstrap,
+        system.whenTerminated()::isCompleted,
+        NodeOwnedClient.get(system)::waitReason);
   }
 
   public ClusterNodes(BrokerTransport transport, List<String> bootstrap) {
-    this(transport, bootstrap, () -> false);
+    this(transport, bootstrap, () -> false, Optional::empty);
   }
 
   private ClusterNodes(
-      BrokerTransport transport, List<String> bootstrap, BooleanSupplier isSystemTerminated) {
+      BrokerTransport transport,
+      List<String> bootstrap,
+      BooleanSupplier isSystemTerminated,
+      Supplier<Optional<String>> localWaitReason) {
     if (bootstrap.isEmpty()) {
       throw new IllegalArgumentException("no broker address given; set at least one");
     }
     this.transport = transport;
     this.isSystemTerminated = isSystemTerminated;
+    this.localWaitReason = localWaitReason;
     this.bootstrap = List.copyOf(bootstrap);
     this.lookupThrottle =
         new TopicLookupThrottle(
@@ -107,7 +119,22 @@ public final class ClusterNodes {
     return new ClusterNodes(
         new ClientPortTransport(system, bootstrap),
         bootstrap,
-        system.whenTerminated()::isCompleted);
+        system.whenTerminated()::isCompleted,
+        Optional::empty);
+  }
+
+  /**
+   * Adds to the reason for a timeout what the client's own node waits for, if that node is not
+   * ready. The node logs this too, but a new application often has no logging backend yet.
+   */
+  public String explain(ErrorCode error, String reason) {
+    if (!error.isRetriable()) {
+      return reason;
+    }
+    return localWaitReason
+        .get()
+        .map(wait -> "%s (this node is not ready, and waits for %s)".formatted(reason, wait))
+        .orElse(reason);
   }
 
   /** Sends a message to the next bootstrap broker in the rotation. */

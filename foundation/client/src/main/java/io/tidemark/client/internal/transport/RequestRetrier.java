@@ -83,17 +83,18 @@ public final class RequestRetrier {
 
   /**
    * Replaces the last attempt's timeout with an exception that names the overall timeout and all
-   * bootstrap addresses. Other failures are returned unchanged.
+   * bootstrap addresses, and says why the client's own node is not ready.
    */
   private Throwable withTimeoutDetails(Throwable failure) {
-    if (failure instanceof NoResponseException noResponse
-        && noResponse.error() == ErrorCode.REQUEST_TIMED_OUT) {
-      return new NoResponseException(
-          ErrorCode.REQUEST_TIMED_OUT,
-          "no broker answered within %s; tried %s. Check that these brokers run and can be reached, and that most controller quorum voters run"
-              .formatted(timeout, nodes.bootstrap()));
+    if (!(failure instanceof NoResponseException noResponse)) {
+      return failure;
     }
-    return failure;
+    String reason =
+        noResponse.error() == ErrorCode.REQUEST_TIMED_OUT
+            ? "no broker answered within %s; tried %s. Check that these brokers run and can be reached, and that most controller quorum voters run"
+                .formatted(timeout, nodes.bootstrap())
+            : String.valueOf(noResponse.getMessage());
+    return new NoResponseException(noResponse.error(), nodes.explain(noResponse.error(), reason));
   }
 
   /**
