@@ -17,8 +17,8 @@ final class SnappyFormat {
   private static final int HEADER_BYTES = 16;
   private static final int BLOCK_BYTES = 32 * 1024;
 
-  /** The version of the framing, and also the lowest version that can read it. */
-  private static final int VERSION = 1;
+  /** The rest of the header: the framing's version, and the lowest version that can read it. */
+  private static final byte[] AFTER_MAGIC = {0, 0, 0, 1, 0, 0, 0, 1};
 
   /**
    * In Snappy, 3 bytes can copy up to 64 bytes. So no block decompresses to more than this many
@@ -29,8 +29,8 @@ final class SnappyFormat {
   private SnappyFormat() {}
 
   static void compress(GrowableByteArray source, GrowableByteArray target) {
-    target.write(
-        ByteBuffer.allocate(HEADER_BYTES).put(MAGIC).putInt(VERSION).putInt(VERSION).flip());
+    target.write(MAGIC, 0, MAGIC.length);
+    target.write(AFTER_MAGIC, 0, AFTER_MAGIC.length);
     SnappyCompressor compressor = new SnappyCompressor();
     for (int from = source.headerBytes(); from < source.size(); ) {
       int length = Math.min(BLOCK_BYTES, source.size() - from);
