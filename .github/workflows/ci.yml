@@ -16,6 +16,7 @@ concurrency:
 
 jobs:
   # Takes the checks from the script, so that the matrix cannot miss a new one.
+  # The checks on a real Kubernetes cluster are left out, because they need cgroup v1, which these runners lack.
   checks:
     runs-on: ubuntu-latest
     timeout-minutes: 5
@@ -27,7 +28,7 @@ jobs:
           persist-credentials: false
       - id: list
         run: |
-          names=$(.ci/run plan | cut -d' ' -f1 | jq -Rcn '[inputs]')
+          names=$(.ci/run plan | cut -d' ' -f1 | grep -v '^kubernetes-' | jq -Rcn '[inputs]')
           echo "names=$names" >>"$GITHUB_OUTPUT"
 
   test:

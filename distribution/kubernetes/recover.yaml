@@ -5,10 +5,18 @@ metadata:
   name: tickets-recover
 spec:
   restartPolicy: Never
-  securityContext: {runAsNonRoot: true, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch}
+  securityContext:
+    runAsNonRoot: true
+    seccompProfile: {type: RuntimeDefault}
+    fsGroup: 1000
+    fsGroupChangePolicy: OnRootMismatch
   containers:
     - name: recover
       image: tidemark:local
+      securityContext:
+        allowPrivilegeEscalation: false
+        capabilities: {drop: [ALL]}
+        readOnlyRootFilesystem: true
       args:
         - quorum
         - recover
@@ -16,6 +24,9 @@ spec:
         - /srv/data/node
       volumeMounts:
         - {name: data, mountPath: /srv/data}
+        - {name: tmp, mountPath: /tmp}
   volumes:
+    - name: tmp
+      emptyDir: {}
     - name: data
       persistentVolumeClaim: {claimName: data-tickets-0}

@@ -31,33 +31,47 @@ metadata:
 spec:
   serviceName: tickets-nodes
   replicas: 3
-  # The first pod is not ready until the other voters run. Updates still replace one pod at a time.
+  # The first pod is not ready until the other voters run.
   podManagementPolicy: Parallel
+  # Kubernetes' own rolling update ignores the disruption budget, and would delete a pod while another one is down.
+  # So a change of the template replaces no pod by itself. The script "roll-out" evicts the pods as the budget allows.
+  updateStrategy: {type: OnDelete}
+  # The second label tells these pods from front ends, which you may add later. A selector cannot be changed.
   selector:
-    matchLabels: {app: tickets}
+    matchLabels: {app: tickets, role: storage}
   template:
     metadata:
-      labels: {app: tickets}
+      labels: {app: tickets, role: storage}
       annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8558"}
     spec:
       # This time covers preStop, and the handover of the node's partitions and entities.
       terminationGracePeriodSeconds: 60
-      securityContext: {runAsNonRoot: true, fsGroup: 1000, fsGroupChangePolicy: OnRootMismatch}
+      securityContext:
+        runAsNonRoot: true
+        seccompProfile: {type: RuntimeDefault}
+        fsGroup: 1000
+        fsGroupChangePolicy: OnRootMismatch
+      # Each pod needs a host of its own, or one host's failure could take two voters or two replicas away.
+      affinity:
+        podAntiAffinity:
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {app: tickets, role: storage}
       topologySpreadConstraints:
-        - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
-          whenUnsatisfiable: DoNotSchedule
-          labelSelector:
-            matchLabels: {app: tickets}
         - maxSkew: 1
           topologyKey: topology.kubernetes.io/zone
           # A cluster without zones must run the pods, too.
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
-            matchLabels: {app: tickets}
+            matchLabels: {app: tickets, role: storage}
       containers:
         - name: tickets
           image: tickets:1
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: {drop: [ALL]}
+            readOnlyRootFilesystem: true
           # TIDEMARK_PASSWORD, and the credentials of the store for backups.
           envFrom:
             - secretRef: {name: tickets}
@@ -106,7 +120,11 @@ spec:
           volumeMounts:
             - {name: data, mountPath: /srv/data}
             - {name: tls, mountPath: /srv/tls, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
       volumes:
+        # The compression libraries unpack their native code here.
+        - name: tmp
+          emptyDir: {}
         - name: tls
           secret: {secretName: tickets-nodes-tls}
   volumeClaimTemplates:
@@ -122,10 +140,10 @@ kind: PodDisruptionBudget
 metadata:
   name: tickets
 spec:
-  # Writes and the controller need two of the three nodes.
+  # Writes and the controller need two of the three nodes. This limit holds for updates, and for drained hosts.
   maxUnavailable: 1
   selector:
-    matchLabels: {app: tickets}
+    matchLabels: {app: tickets, role: storage}
 ---
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy

@@ -40,7 +40,7 @@ public final class TicketPod {
     }
   }
 
-  private static void start(Config config) throws IOException {
+  static void start(Config config) throws IOException {
     Tidemark.checkSettings(config);
     ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "tickets", config);
     Tidemark node = Tidemark.get(system);

@@ -57,8 +57,11 @@ final class Container {
     command.addAll(List.of("unshare", "--mount", "--uts", "sh", "-ec", START, "sh"));
     command.addAll(List.of(podName, writeHostsFile().toString()));
     for (JsonNode mount : spec.required("volumeMounts")) {
-      command.add(sourceOfVolume(mount.required("name").asText()).toString());
-      command.add(mount.required("mountPath").asText());
+      // The imitated pods share the host's folder /tmp.
+      if (!mount.required("name").asText().equals("tmp")) {
+        command.add(sourceOfVolume(mount.required("name").asText()).toString());
+        command.add(mount.required("mountPath").asText());
+      }
     }
     command.add("--");
     List<String> java = new ArrayList<>(template.image().command());

@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.UnaryOperator;
-import java.util.regex.Pattern;
 import java.util.spi.ToolProvider;
 
 /**
@@ -75,7 +74,7 @@ record Image(List<String> command) {
       command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-BytecodeVerificationRemote"));
     }
     command.add("-Dakka.extensions.0=" + Witness.class.getName());
-    command.add(mainClass());
+    command.add("tickets.TicketPod");
     return new Image(command);
   }
 
@@ -97,10 +96,5 @@ record Image(List<String> command) {
     String file = Witness.class.getName().replace('.', '/') + ".class";
     Files.createDirectories(directory.resolve(file).getParent());
     Files.copy(Path.of("target", "test-classes", file), directory.resolve(file));
-  }
-
-  private static String mainClass() {
-    String pom = ProjectTree.read(EXAMPLE.resolve("pom.xml"));
-    return Pattern.compile("<mainClass>(.*)<").matcher(pom).results().toList().get(0).group(1);
   }
 }

@@ -35,6 +35,8 @@ final class Operator {
       Events.print("$ %s", line);
       if (line.startsWith("kubectl ")) {
         kubectl(List.of(line.split(" +")));
+      } else if (line.endsWith("/roll-out tickets")) {
+        statefulSet.awaitRollout();
       } else if (line.endsWith(RECOVERY_POD + " | kubectl create -f -")) {
         runRecoveryPod(shell(line.substring(0, line.lastIndexOf('|'))));
       } else {
@@ -63,7 +65,7 @@ final class Operator {
     String lastValue = lastWord.substring(lastWord.indexOf('=') + 1);
     switch (words.get(1) + " " + words.get(2)) {
       case "scale statefulset/tickets" -> statefulSet.scale(Integer.parseInt(lastValue));
-      case "rollout status", "wait --for=delete" -> statefulSet.awaitRollout();
+      case "wait --for=delete" -> statefulSet.awaitRollout();
       case "set env" -> {
         assertThat(lastValue).as("the only variables name the backup store").startsWith("s3://");
         String name = lastWord.split("=")[0];
