@@ -48,7 +48,7 @@ public record EntityPurge(String persistenceId, boolean dropsUnread) {
     int partition = journal.journal().partitionOf(Kind.EVENTS.of(persistenceId));
     List<Kind> kinds = List.of(Kind.values());
     return Stages.traverse(kinds, it -> journal.readHead(partition, it.of(persistenceId).key()))
-        .thenApply(heads -> kinds.stream().filter(it -> heads.get(it.ordinal()).offset() >= 0))
+        .thenApply(heads -> kinds.stream().filter(it -> heads.get(kinds.indexOf(it)).offset() >= 0))
         .thenApply(stored -> new Contents(journal, stored.toList()));
   }
 
