@@ -145,4 +145,16 @@ class PurgeTest {
     assertThat(result(snapshots.load("Split|1", JournalRecord.SnapshotRange.ALL))).isEmpty();
     assertThat(result(tenant.call(it -> it.events().readHead("Split|1"))).offset()).isNegative();
   }
+
+  @Test
+  void a_purge_keeps_the_snapshot_of_an_actor_without_events_in_another_journal() {
+    createOutbox("Shared");
+    Notebook.of(system, "Shared|1", "", "").storeSnapshot("its only data");
+    Notebook.of(system, "Shared|1", "tenant.journal", "").write("personal");
+
+    assertThat(ReplicatedJournal.get(system, "tenant.journal").purge("Shared|1"))
+        .failsWithin(Duration.ofMinutes(1))
+        .withThrowableThat()
+        .withMessageContaining("Nothing was erased");
+  }
 }

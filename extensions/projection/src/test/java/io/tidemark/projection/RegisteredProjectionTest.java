@@ -11,16 +11,19 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import akka.actor.typed.ActorSystem;
 import akka.persistence.query.Offset;
+import akka.persistence.query.typed.EventEnvelope;
 import akka.persistence.state.DurableStateStoreRegistry;
 import akka.persistence.state.javadsl.DurableStateUpdateStore;
 import akka.projection.ProjectionId;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
 import akka.projection.javadsl.ProjectionManagement;
+import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.Notebook;
 import io.tidemark.entities.ReplicatedJournal;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.projection.ProjectionOffsets;
 import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Owner;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
@@ -51,7 +54,7 @@ class RegisteredProjectionTest {
               """
               include required(classpath("tidemark-journal.conf"))
               tidemark.entities.partitions = 2
-              tidemark.resized-projections = [Declared]
+              tidemark.resized-projections = [Declared, Merged]
               akka.projection.management { ask-timeout = 60 s, operation-timeout = 60 s }
               """);
 
@@ -117,6 +120,78 @@ class RegisteredProjectionTest {
     start("Later", "0", "Paused");
     eventually().until(() -> seen.contains("kept"));
     assertThat(seen).doesNotContain("purged");
+  }
+
+  @Test
+  void a_rebuild_receives_the_events_of_a_later_purge_but_not_those_of_an_earlier_one() {
+    entity("Rebuilt|earlier").write("purged earlier");
+    entity("Rebuilt|later").write("purged later");
+    ProjectionId id = startAndCatchUp("Rebuilt");
+    eventually().until(() -> seen.size() == 3);
+    result(management.pause(id));
+    result(journal.purge("Rebuilt|earlier"));
+    // The running projection would raise its limits to its saved offsets within a minute.
+    var reader =
+        new Query(
+                JournalStores.of(system).journal(),
+                IndexKey.type(StreamId.Kind.EVENTS, id.name()),
+                0,
+                1023)
+            .readerId(id.name());
+    for (int partition : List.of(0, 1)) {
+      result(
+          JournalStores.of(system)
+              .call(
+                  it ->
+                      it.partitions()
+                          .runCommand(
+                              partition,
+                              new RegisterReader(reader, /* isNewInstance= */ false, 1_000_000))));
+    }
+    seen.clear();
+
+    result(management.clearOffset(id));
+    result(journal.purge("Rebuilt|later"));
+    result(management.resume(id));
+
+    result(journal.awaitProjection("Rebuilt|first", id, management::getOffset, AWAIT_TIMEOUT));
+    eventually().until(() -> seen.size() >= 2);
+    assertThat(seen).containsExactlyInAnyOrder("first", "purged later");
+  }
+
+  @Test
+  void clearing_the_offset_also_covers_the_slices_that_an_instance_gains_at_its_next_start() {
+    List<String> all = IntStream.range(0, 10).mapToObj(it -> "Merged|" + it).toList();
+    all.forEach(it -> entity(it).write(it));
+    ProjectionId id = startWithOwnProvider("0", 0, 511);
+    startWithOwnProvider("1", 512, 1023);
+    eventually().until(() -> seen.size() == all.size());
+    projections.awaitManageable(id);
+    result(management.pause(id));
+    projections.stopAll();
+    seen.clear();
+
+    startWithOwnProvider("0", 0, 1023);
+    projections.awaitManageable(id);
+    result(management.clearOffset(id));
+    result(management.resume(id));
+
+    eventually().until(() -> seen.containsAll(all));
+  }
+
+  /** Unlike Akka's provider, this one reveals its slices only when its query starts. */
+  private ProjectionId startWithOwnProvider(String key, int minSlice, int maxSlice) {
+    ProjectionId id = ProjectionId.of("Merged", key);
+    var provider =
+        new QueryProvider<EventEnvelope<String>>(
+            stored ->
+                JournalQueries.get(system)
+                    .eventsBySlices("Merged", minSlice, maxSlice, stored.orElse(Offset.noOffset())),
+            EventEnvelope::offset);
+    projections.start(
+        TidemarkProjection.atLeastOnce(id, provider, () -> handler(it -> seen.add(it.event())))
+            .withSaveOffset(1, SOON));
+    return id;
   }
 
   @Test

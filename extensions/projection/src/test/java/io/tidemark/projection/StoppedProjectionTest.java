@@ -31,6 +31,7 @@ import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.Notebook;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -320,51 +321,44 @@ class StoppedProjectionTest {
         .until(projections::failures, it -> !it.contains("Stuck") && !it.contains("start()"));
   }
 
+  /** Completing such a stream would discard the event, just as if it had been filtered out. */
   @Test
-  void a_flow_that_filters_out_its_last_event_catches_up_but_an_unfinished_flow_does_not() {
-    Notebook entity = Notebook.of(system, "Filtered|1", "", "").write("a");
-    CompletableFuture<Done> response = new CompletableFuture<>();
-    var flow = FlowWithContext.<EventEnvelope<String>, ProjectionContext>create();
+  void an_event_that_a_flow_or_a_provider_holds_back_is_reported_and_its_offset_stays_unsaved() {
+    Notebook entity = Notebook.of(system, "Provided|1", "", "").write("a");
+    startWithProvider("Provider", events -> events.statefulMapConcat(() -> inPairs()));
+    var flow =
+        Flow.<Pair<EventEnvelope<String>, ProjectionContext>>create()
+            .statefulMapConcat(() -> inPairs())
+            .map(
+                it -> {
+                  seen.add("Flow " + it.first().event());
+                  return Pair.create(Done.done(), it.second());
+                });
     projections.start(
         TidemarkProjection.atLeastOnceFlow(
-            idOf("Unfinished"), eventsOf("Filtered"), flow.mapAsync(4, it -> response)));
-    projections.start(
-        TidemarkProjection.atLeastOnceFlow(
-            idOf("Filtered"),
-            eventsOf("Filtered"),
-            flow.filter(it -> !seen.add(it.event())).map(it -> Done.done())));
+            idOf("Flow"), eventsOf("Provided"), FlowWithContext.fromPairs(flow)));
 
     eventually()
         .atMost(Duration.ofMinutes(3))
         .pollInterval(Duration.ofSeconds(1))
-        .until(projections::failures, it -> it.contains("'Unfinished'"));
-
-    eventually()
-        .until(() -> projections.laggingProjections("Filtered|1"), List.of("Unfinished")::equals);
+        .until(projections::failures, it -> it.contains("'Flow'") && it.contains("'Provider'"));
     entity.write("b");
-    eventually().until(() -> seen, List.of("a", "b")::equals);
-    response.complete(Done.done());
-    eventually().until(projections::failures, it -> !it.contains("'Unfinished'"));
+
+    eventually().until(() -> seen.size() == 4);
+    assertThat(seen).containsExactlyInAnyOrder("Flow a", "Flow b", "Provider a", "Provider b");
+    eventually()
+        .until(projections::failures, it -> !it.contains("'Flow'") && !it.contains("'Provider'"));
   }
 
-  @Test
-  void a_provider_that_filters_out_its_last_event_catches_up_but_an_unfinished_one_does_not() {
-    Notebook entity = Notebook.of(system, "Provided|1", "", "").write("a");
-    CompletableFuture<Done> response = new CompletableFuture<>();
-    startWithProvider(
-        "Holding", events -> events.mapAsync(4, it -> response.thenApply(done -> it)));
-    startWithProvider("Dropping", events -> events.filter(it -> !it.event().equals("a")));
-
-    eventually()
-        .atMost(Duration.ofMinutes(2))
-        .until(projections::failures, it -> it.contains("'Holding'"));
-
-    eventually()
-        .until(() -> projections.laggingProjections("Provided|1"), List.of("Holding")::equals);
-    entity.write("b");
-    eventually().until(() -> seen, List.of("Dropping b")::equals);
-    response.complete(Done.done());
-    eventually().until(() -> seen, List.of("Dropping b", "Holding a", "Holding b")::equals);
+  /** Returns a stage that holds each odd element back until the next one arrives. */
+  private static <T> akka.japi.function.Function<T, Iterable<T>> inPairs() {
+    List<T> held = new ArrayList<>();
+    return element -> {
+      held.add(element);
+      return held.size() % 2 == 0
+          ? List.copyOf(held.subList(held.size() - 2, held.size()))
+          : List.of();
+    };
   }
 
   private void startWithProvider(
@@ -379,28 +373,5 @@ class StoppedProjectionTest {
     projections.start(
         TidemarkProjection.atLeastOnce(
             idOf(name), provider, () -> handler(it -> seen.add(name + " " + it.event()))));
-  }
-
-  @Test
-  void a_flow_keeps_collecting_a_group_for_as_long_as_its_offset_may_stay_unsaved() {
-    write("Collected", "a");
-    Duration window = Duration.ofSeconds(75);
-    var flow =
-        Flow.<Pair<EventEnvelope<String>, ProjectionContext>>create()
-            .groupedWithin(100, window)
-            .map(
-                group -> {
-                  seen.add("group");
-                  return Pair.create(Done.done(), group.get(group.size() - 1).second());
-                });
-    long startNanos = System.nanoTime();
-
-    projections.start(
-        TidemarkProjection.atLeastOnceFlow(
-                idOf("Collected"), eventsOf("Collected"), FlowWithContext.fromPairs(flow))
-            .withSaveOffset(1, window));
-
-    eventually().atMost(Duration.ofMinutes(3)).until(() -> !seen.isEmpty());
-    assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isGreaterThanOrEqualTo(window);
   }
 }

@@ -15,7 +15,6 @@ import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -83,12 +82,9 @@ final class FailureReporter<E> extends StatusObserver<E> {
     return result;
   }
 
-  synchronized Optional<E> newestPendingEnvelope() {
-    return pending.isEmpty() ? Optional.empty() : Optional.of(pending.get(pending.size() - 1));
-  }
-
-  synchronized boolean isStarting() {
-    return isStarting;
+  /** Returns whether the handler is starting, or has not finished an envelope. */
+  synchronized boolean isBusy() {
+    return isStarting || !pending.isEmpty();
   }
 
   /** Records whether the handler's {@code start} is running. */
@@ -119,7 +115,11 @@ final class FailureReporter<E> extends StatusObserver<E> {
 
   private void warnOfStall(String reason) {
     if (!reason.equals(reportedReason)) {
-      LOG.warn("{} is stalled: {}. Give the handler's requests a timeout", instanceName, reason);
+      LOG.warn(
+          "{} is stalled: {}. Give the handler's requests a timeout. If a flow or a source provider"
+              + " filters events out, pass them on instead, so that their offsets are saved",
+          instanceName,
+          reason);
     }
     reportFailure(reason);
   }

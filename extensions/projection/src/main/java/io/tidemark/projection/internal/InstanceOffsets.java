@@ -5,9 +5,13 @@ import akka.persistence.query.Offset;
 import akka.persistence.query.TimestampOffset;
 import akka.projection.BySlicesSourceProvider;
 import akka.projection.ProjectionId;
+import io.tidemark.cluster.internal.hosting.Services;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.JournalOffset;
 import io.tidemark.entities.internal.projection.JournalOffsetCodec;
 import io.tidemark.entities.internal.projection.ProjectionOffsets;
+import io.tidemark.internal.entityjournal.JournalCommand.RewindReader;
+import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
@@ -40,6 +44,7 @@ final class InstanceOffsets {
   final ProjectionOffsets store;
   final JournalOffsetCodec codec;
   final OffsetSerializer serializer;
+  private final ActorSystem<?> system;
   private final AnySourceProvider<?, ?> provider;
 
   InstanceOffsets(
@@ -48,6 +53,7 @@ final class InstanceOffsets {
     this.store = ProjectionOffsets.get(system);
     this.codec = new JournalOffsetCodec(system);
     this.serializer = new OffsetSerializer(system);
+    this.system = system;
     this.provider = provider;
   }
 
@@ -148,24 +154,56 @@ final class InstanceOffsets {
             instance ->
                 queryOf(instance)
                     .map(query -> replaceQueryOffset(query, offset))
-                    .orElseGet(
-                        () ->
-                            takeOver(old -> withSerializedOffset(old, offset))
-                                .thenApply(List::of)));
+                    .orElseGet(() -> takeOver(old -> withSerializedOffset(old, offset))));
   }
 
   /**
    * Replaces or clears the offset of an instance that queries the replicated journal. For a query
    * by slices, this changes the record of each of its partitions.
    */
-  private CompletionStage<List<StoredProjection>> replaceQueryOffset(
+  private CompletionStage<StoredProjection> replaceQueryOffset(
       Query query, Optional<Object> offset) {
     offset.ifPresent(this::requireSupportedOffset);
     // Check the whole range first, so that an offset of too few slices changes no partition.
     offsetUpdate(offset, query);
-    return Stages.traverse(
-        idsOf(query),
-        part -> store.call(it -> it.takeOver(part, offsetUpdate(offset, part.query()))));
+    // The instance may start with other slices than it had, so its own record keeps the offset too,
+    // unless that consists of positions in the present slices.
+    UnaryOperator<ProjectionRecord> instanceUpdate =
+        offset.orElse(null) instanceof JournalOffset
+            ? old -> old.withProgress(Phase.STARTED, List.of(), List.of())
+            : old -> withSerializedOffset(old, offset);
+    return Stages.traverse(idsOf(query), part -> replaceOffsetOfPart(part, offset))
+        .thenCompose(replaced -> takeOver(instanceUpdate));
+  }
+
+  private CompletionStage<StoredProjection> replaceOffsetOfPart(
+      ProjectionRecordId.Slices part, Optional<Object> offset) {
+    Query query = part.query();
+    UnaryOperator<ProjectionRecord> update = offsetUpdate(offset, query);
+    var rewind = new RewindReader(query.readerId(id.name()));
+    return read(part)
+        .thenCompose(
+            old ->
+                Stages.traverse(
+                    query.partitions().stream()
+                        .filter(it -> mayMoveBack(old, update.apply(old), it))
+                        .toList(),
+                    partition -> journalOf(query).runCommand(partition, rewind)))
+        .thenCompose(rewound -> store.call(it -> it.takeOver(part, update)));
+  }
+
+  /**
+   * Returns whether a new offset may lie before the old one in a partition. A projection that only
+   * skips ahead must not be rewound, because it would lose the unread events of purged entities.
+   */
+  private static boolean mayMoveBack(ProjectionRecord old, ProjectionRecord next, int partition) {
+    Optional<Long> from = old.positionIn(partition).map(it -> it.next().offset());
+    Optional<Long> to = next.positionIn(partition).map(it -> it.next().offset());
+    return to.isEmpty() || (from.isPresent() && to.get() < from.get());
+  }
+
+  private JournalPartitions journalOf(Query query) {
+    return Services.of(Node.of(system)).journals().find(query.journal().topic()).orElseThrow();
   }
 
   /**

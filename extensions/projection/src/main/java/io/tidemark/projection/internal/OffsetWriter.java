@@ -75,9 +75,6 @@ final class OffsetWriter implements QueryObserver {
   /** The progress of the query's latest run. A provider can restart its query. */
   private volatile UnemittedProgress progress = new UnemittedProgress();
 
-  private volatile SharedKillSwitch queryEnd = KillSwitches.shared("query");
-  private volatile boolean isDrainingQuery;
-
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
   OffsetWriter(InstanceOffsets offsets, OffsetOwnership ownership) {
@@ -315,12 +312,12 @@ final class OffsetWriter implements QueryObserver {
   @Override
   public <T> Flow<ObservedElement<T>, T, ?> observeElements() {
     progress = new UnemittedProgress();
-    queryEnd = KillSwitches.shared("query");
-    isDrainingQuery = false;
-    return Flow.fromGraph(queryEnd.<ObservedElement<T>>flow()).mapConcat(this::observe);
+    SharedKillSwitch queryEnd = KillSwitches.shared("query");
+    return Flow.fromGraph(queryEnd.<ObservedElement<T>>flow())
+        .mapConcat(observed -> observe(observed, queryEnd));
   }
 
-  private <T> List<T> observe(ObservedElement<T> observed) {
+  private <T> List<T> observe(ObservedElement<T> observed, SharedKillSwitch queryEnd) {
     T element = observed.element();
     if (element != null) {
       progress.recordEmitted(observed.offset());
@@ -340,22 +337,6 @@ final class OffsetWriter implements QueryObserver {
   /** Returns whether the query has emitted an element whose offset is expected, but not saved. */
   boolean awaitsOffset() {
     return progress.hasUnprocessedElement() && instanceRecord().source() instanceof Query;
-  }
-
-  /** Completes the query, so that the source provider passes on whatever it still holds. */
-  void drainQuery() {
-    isDrainingQuery = true;
-    queryEnd.shutdown();
-  }
-
-  boolean isDrainingQuery() {
-    return isDrainingQuery;
-  }
-
-  /** Saves the offset of a drained query. Call it only when the whole stream has completed. */
-  CompletionStage<Void> saveDrainedQuery() {
-    progress.recordFilteredOut();
-    return saveUnemittedProgress();
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.tidemark.projection.internal;
 
-import static akka.projection.OffsetVerification.verificationSuccess;
 import static io.tidemark.entities.internal.outbox.SerialHandlerInvoker.HANDLER_TIME_LIMIT;
 
 import akka.Done;
@@ -32,11 +31,9 @@ import scala.jdk.javaapi.OptionConverters;
  * <p>Each attempt has its own {@link OffsetWriter}, so that a late save of a failed attempt is
  * rejected like that of any other deposed instance.
  *
- * <p>Akka saves no offset for an event that a source provider or a flow has filtered out, so the
- * projection would lag and finally expire. From outside, such an event looks like one at which the
- * stream is stuck. After a long silence, the attempt therefore <em>drains</em> the stream by
- * completing its input. If the stream completes, it holds nothing any more, and the offset can be
- * saved. If it does not, it is reported as stalled.
+ * <p>Akka saves no offset for an event that a source provider or a flow has filtered out. From
+ * outside, such an event looks like one that the stream still holds, so its offset is never saved
+ * on suspicion. After a long silence, the attempt is reported as stalled in both cases.
  */
 final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
   static final Duration CHECK_INTERVAL = Duration.ofSeconds(10);
@@ -47,7 +44,6 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
   private final OffsetWriter writer;
   private final FailureReporter<E> reporter;
   private Duration silence = Duration.ZERO;
-  private volatile boolean isDrainingHandler;
 
   ProjectionAttempt(
       ActorSystem<?> system,
@@ -77,39 +73,13 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
     this.reporter = reporter;
   }
 
-  /** Drains a stream that has been silent for too long, and reports it if it stays silent. */
+  /** Reports a stream that has had work for too long without finishing any of it. */
   synchronized void checkProgress() {
-    boolean isHandlerBusy = reporter.newestPendingEnvelope().isPresent();
-    boolean isWaiting = isHandlerBusy || reporter.isStarting() || writer.awaitsOffset();
+    boolean isWaiting = reporter.isBusy() || writer.awaitsOffset();
     silence = reporter.takeProgress() || !isWaiting ? Duration.ZERO : silence.plus(CHECK_INTERVAL);
-    if (silence.compareTo(HANDLER_TIME_LIMIT.plus(projection.batchingDelay())) <= 0) {
-      return;
-    }
-    if (isDraining() || reporter.isStarting()) {
+    if (silence.compareTo(HANDLER_TIME_LIMIT.plus(projection.batchingDelay())) > 0) {
       reporter.reportStall();
-    } else if (isHandlerBusy) {
-      isDrainingHandler = true;
-      killSwitch().shutdown();
-    } else {
-      writer.drainQuery();
     }
-  }
-
-  boolean isDraining() {
-    return isDrainingHandler || writer.isDrainingQuery();
-  }
-
-  /** Saves the offset of whatever was filtered out, after the drained stream has completed. */
-  CompletionStage<Void> saveDrained() {
-    if (!isDrainingHandler) {
-      return writer.saveDrainedQuery();
-    }
-    return reporter
-        .newestPendingEnvelope()
-        .map(projection.provider()::extractOffset)
-        .filter(offset -> projection.provider().verifyOffset(offset).equals(verificationSuccess()))
-        .map(writer::save)
-        .orElseGet(() -> CompletableFuture.completedFuture(null));
   }
 
   /** Completes the stream after the elements in progress, and ends the handler's retries. */

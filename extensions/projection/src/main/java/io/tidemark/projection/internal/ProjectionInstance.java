@@ -87,7 +87,7 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
             .restartBackoff()
             .orElseGet(() -> ProjectionSettings.apply(system).restartBackoff());
     ForeignStages.detach(
-            RestartSource.onFailuresWithBackoff(backoff, this::attemptsUntilFailure)
+            RestartSource.onFailuresWithBackoff(backoff, this::attemptUnlessStopped)
                 .via(restartKillSwitch.flow())
                 .run(system))
         .whenComplete((done, failure) -> stopPresence());
@@ -98,27 +98,6 @@ final class ProjectionInstance<O, E> implements RunningProjection, RunningProjec
       presence.tell(Done.done());
       presence = null;
     }
-  }
-
-  /** Runs an attempt, and a further one without a backoff whenever a stream has been drained. */
-  private Source<Done, ?> attemptsUntilFailure() {
-    return Source.single(true)
-        .concat(Source.repeat(false))
-        .takeWhile(isFirst -> isFirst || drainedAttempt().isPresent())
-        .flatMapConcat(
-            isFirst ->
-                attemptUnlessStopped().concatLazy(Source.lazyCompletionStage(this::saveDrained)));
-  }
-
-  /** Returns the last attempt if it was drained. A stop completes it too, but proves nothing. */
-  private synchronized Optional<ProjectionAttempt<O, E>> drainedAttempt() {
-    return Optional.ofNullable(attempt).filter(it -> !isStopped && it.isDraining());
-  }
-
-  private CompletionStage<Done> saveDrained() {
-    return drainedAttempt()
-        .map(it -> it.saveDrained().thenApply(saved -> Done.done()))
-        .orElseGet(() -> CompletableFuture.completedFuture(Done.done()));
   }
 
   private synchronized Source<Done, ?> attemptUnlessStopped() {

@@ -45,12 +45,6 @@ final class UnemittedProgress {
     return unprocessedOffset != null;
   }
 
-  /** Records that the elements that have not been processed so far were filtered out. */
-  synchronized void recordFilteredOut() {
-    unemittedOffset = unemittedOffset == null ? unprocessedOffset : unemittedOffset;
-    unprocessedOffset = null;
-  }
-
   /**
    * Records that an element has been processed, and returns the offset to save. That offset is
    * later than the element's if the query has since advanced without emitting anything.

@@ -120,6 +120,12 @@ public sealed interface JournalCommand {
   record RegisterReader(ReaderId reader, boolean isNewInstance, long limit)
       implements JournalCommand {}
 
+  /**
+   * Lets a projection begin anew, because its offset is about to move backwards. Compaction waits
+   * for it from the start of the log, and it receives no events of the entities purged so far.
+   */
+  record RewindReader(ReaderId reader) implements JournalCommand {}
+
   /** Retires a reader, or resumes an expired one. It is accepted if the name is registered. */
   record SetReaderStatus(String name, Registration.Status status) implements JournalCommand {}
 
@@ -237,6 +243,8 @@ public sealed interface JournalCommand {
     } else if (this instanceof RegisterReader request) {
       ReaderId.write(out.writeVarlong(3), request.reader());
       out.writeVarlong(request.isNewInstance() ? 1 : 0).writeVarlong(request.limit());
+    } else if (this instanceof RewindReader request) {
+      ReaderId.write(out.writeVarlong(8), request.reader());
     } else if (this instanceof SetReaderStatus change) {
       out.writeVarlong(6).writeString(change.name()).writeString(change.status().name());
     } else if (this instanceof SetClosed change) {
@@ -279,6 +287,7 @@ public sealed interface JournalCommand {
       case 4 -> new Recover(in.readString());
       case 6 -> new SetReaderStatus(in.readString(), Registration.Status.valueOf(in.readString()));
       case 7 -> new SetClosed(in.readVarlong() != 0);
+      case 8 -> new RewindReader(ReaderId.read(in));
       default -> throw NewerFormatException.unknownKind("journal command", kind);
     };
   }

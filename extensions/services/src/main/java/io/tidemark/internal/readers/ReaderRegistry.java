@@ -141,13 +141,29 @@ public final class ReaderRegistry {
   public long register(ReaderId id, boolean isNewInstance, long limit) {
     Registration old = latest.get(id);
     if (old == null || (old.limit() == Registration.UNTRACKED && isNewInstance)) {
-      ReplicatedStateLog leaderLog = requireLog();
-      old =
-          new Registration(id, limit, leaderLog.nextOffset(), leaderLog.timestamp(), Status.ACTIVE);
+      old = beginningNow(id, limit, Status.ACTIVE);
     }
     Registration next = old.withLimit(Math.max(old.limit(), limit));
     store(next);
     return next.limit();
+  }
+
+  /**
+   * Treats a reader as if it had registered just now, but keeps its status. Returns false, and
+   * changes nothing, if compaction does not track the reader.
+   */
+  public boolean rewind(ReaderId id) {
+    Registration old = latest.get(id);
+    if (old == null || old.limit() == Registration.UNTRACKED) {
+      return false;
+    }
+    store(beginningNow(id, /* limit= */ 0, old.status()));
+    return true;
+  }
+
+  private Registration beginningNow(ReaderId id, long limit, Status status) {
+    ReplicatedStateLog leaderLog = requireLog();
+    return new Registration(id, limit, leaderLog.nextOffset(), leaderLog.timestamp(), status);
   }
 
   /**
@@ -172,8 +188,7 @@ public final class ReaderRegistry {
       return;
     }
     // After a long outage, a restore or a jump of the cluster's time, a deletion seems to have
-    // waited
-    // although no reader had a chance to pass it. The readers first get some time to catch up.
+    // waited although no reader had a chance to pass it. The readers first get time to catch up.
     long catchUpMs = maxWaitMs / PERIODS_PER_WAIT;
     long nowMs = requireLog().timestamp();
     long jumpMs = nowMs - NANOSECONDS.toMillis(context.nowNanos()) - clockDifferenceMs;

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param limit the compaction limit: the offset below which the reader has processed everything, or
  *     {@link #UNTRACKED}
- * @param beganAt the end of the log when the reader registered. Only later purges leave it their
- *     events
+ * @param beganAt the end of the log when the reader registered or was rewound. Only later purges
+ *     leave it their events
  * @param activeSinceMs when the reader registered or was resumed, which is the earliest time from
  *     which compaction can have waited for it
  */

@@ -8,7 +8,11 @@ import io.tidemark.internal.entityjournal.StreamId.Kind;
 import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.entityjournal.store.StateStore;
+import io.tidemark.internal.stream.StreamHead;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
@@ -24,8 +28,18 @@ import java.util.stream.Stream;
  * @param dropsUnread whether even the readers that began earlier no longer receive the events
  */
 public record EntityPurge(String persistenceId, boolean dropsUnread) {
-  /** The kinds of data that one journal has for the persistence ID. */
-  private record Contents(JournalPartitions journal, List<Kind> kinds) {}
+  /** The last record of each kind of data that one journal has for the persistence ID. */
+  private record Contents(JournalPartitions journal, Map<Kind, StreamHead> heads) {
+    Set<Kind> kinds() {
+      return heads.keySet();
+    }
+
+    /** A snapshot with the sequence number 0 is that of an actor without any events. */
+    boolean hasOnlySnapshotsOfEvents() {
+      StreamHead snapshots = heads.get(Kind.SNAPSHOTS);
+      return heads.size() == 1 && snapshots != null && snapshots.sequenceNr() > 0;
+    }
+  }
 
   /**
    * Erases the entity that the given journal stores.
@@ -48,16 +62,21 @@ public record EntityPurge(String persistenceId, boolean dropsUnread) {
     int partition = journal.journal().partitionOf(Kind.EVENTS.of(persistenceId));
     List<Kind> kinds = List.of(Kind.values());
     return Stages.traverse(kinds, it -> journal.readHead(partition, it.of(persistenceId).key()))
-        .thenApply(heads -> kinds.stream().filter(it -> heads.get(kinds.indexOf(it)).offset() >= 0))
-        .thenApply(stored -> new Contents(journal, stored.toList()));
+        .thenApply(
+            heads -> {
+              Map<Kind, StreamHead> stored = new EnumMap<>(Kind.class);
+              kinds.forEach(kind -> stored.put(kind, heads.get(kinds.indexOf(kind))));
+              stored.values().removeIf(head -> head.offset() < 0);
+              return new Contents(journal, stored);
+            });
   }
 
-  private CompletionStage<?> eraseSnapshotsElsewhere(List<Kind> own, List<Contents> others) {
+  private CompletionStage<?> eraseSnapshotsElsewhere(Set<Kind> own, List<Contents> others) {
     List<Contents> found = others.stream().filter(it -> !it.kinds().isEmpty()).toList();
     // An entity has one snapshot store, and snapshots belong to it only if it has events.
     boolean lacksSnapshots = own.contains(Kind.EVENTS) && !own.contains(Kind.SNAPSHOTS);
     for (Contents other : found) {
-      if (!lacksSnapshots || found.size() > 1 || !other.kinds().equals(List.of(Kind.SNAPSHOTS))) {
+      if (!lacksSnapshots || found.size() > 1 || !other.hasOnlySnapshotsOfEvents()) {
         throw new JournalException(
             ErrorCode.INVALID_REQUEST,
             ("Entity %s: the journal %s has %s with the same ID, which may belong to a different"

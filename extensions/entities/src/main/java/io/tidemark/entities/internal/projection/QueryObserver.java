@@ -40,7 +40,7 @@ public interface QueryObserver extends Attributes.Attribute {
 
   /**
    * Returns the last stage of the query, which notes how far the query has come and removes the
-   * placeholders. The observer can also complete the query there.
+   * placeholders. The observer can also fail the query there.
    */
   <T> Flow<ObservedElement<T>, T, ?> observeElements();
 }

@@ -298,6 +298,8 @@ public final class JournalState implements ReplicatedState {
       }
       long limit = readers.register(request.reader(), request.isNewInstance(), request.limit());
       return Result.ofCompactionLimit(limit).encode();
+    } else if (command instanceof JournalCommand.RewindReader request) {
+      return new Result(readers.rewind(request.reader()), StreamHead.NONE).encode();
     } else if (command instanceof JournalCommand.SetReaderStatus change) {
       return new Result(readers.setStatus(change.name(), change.status()), StreamHead.NONE)
           .encode();
