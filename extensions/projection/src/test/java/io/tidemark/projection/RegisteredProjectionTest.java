@@ -54,7 +54,7 @@ class RegisteredProjectionTest {
               """
               include required(classpath("tidemark-journal.conf"))
               tidemark.entities.partitions = 2
-              tidemark.resized-projections = [Declared, Merged]
+              tidemark.resized-projections = [Declared, Merged, Split]
               akka.projection.management { ask-timeout = 60 s, operation-timeout = 60 s }
               """);
 
@@ -161,17 +161,19 @@ class RegisteredProjectionTest {
 
   @Test
   void clearing_the_offset_also_covers_the_slices_that_an_instance_gains_at_its_next_start() {
-    List<String> all = IntStream.range(0, 10).mapToObj(it -> "Merged|" + it).toList();
+    List<String> all =
+        List.of(
+            twoIdsInSlices("Merged", 0, 511).get(0), twoIdsInSlices("Merged", 512, 1023).get(0));
     all.forEach(it -> entity(it).write(it));
-    ProjectionId id = startWithOwnProvider("0", 0, 511);
-    startWithOwnProvider("1", 512, 1023);
+    ProjectionId id = startWithOwnProvider("Merged", "0", 0, 511);
+    startWithOwnProvider("Merged", "1", 512, 1023);
     eventually().until(() -> seen.size() == all.size());
     projections.awaitManageable(id);
     result(management.pause(id));
     projections.stopAll();
     seen.clear();
 
-    startWithOwnProvider("0", 0, 1023);
+    startWithOwnProvider("Merged", "0", 0, 1023);
     projections.awaitManageable(id);
     result(management.clearOffset(id));
     result(management.resume(id));
@@ -179,14 +181,67 @@ class RegisteredProjectionTest {
     eventually().until(() -> seen.containsAll(all));
   }
 
+  @Test
+  void clearing_the_offset_spares_the_slices_that_another_instance_has_taken_over() {
+    List<String> upper = twoIdsInSlices("Split", 512, 1023);
+    ProjectionId first = startWithOwnProvider("Split", "0", 0, 1023);
+    entity("Split|start").write("start");
+    eventually().until(() -> seen.contains("start"));
+    projections.awaitManageable(first);
+    result(management.pause(first));
+    projections.stopAll();
+    startWithOwnProvider("Split", "0", 0, 511);
+    ProjectionId second = startWithOwnProvider("Split", "1", 512, 1023);
+    entity(upper.get(0)).write("taken over");
+    eventually().until(() -> seen.contains("taken over"));
+    projections.awaitManageable(first);
+    projections.awaitManageable(second);
+    result(management.pause(second));
+    entity(upper.get(1)).write("unread");
+    result(journal.purge(upper.get(1)));
+
+    result(management.clearOffset(first));
+    result(management.resume(second));
+
+    eventually().until(() -> seen.contains("unread"));
+  }
+
+  @Test
+  void setting_an_earlier_offset_keeps_the_unread_events_of_purged_entities() {
+    ProjectionId id = startAndCatchUp("Skipping");
+    Offset earlier = result(management.<Offset>getOffset(id)).orElseThrow();
+    entity("Skipping|1").write("read");
+    result(journal.awaitProjection("Skipping|1", id, management::getOffset, AWAIT_TIMEOUT));
+    result(management.pause(id));
+    entity("Skipping|1").write("unread");
+    result(journal.purge("Skipping|1"));
+
+    result(management.updateOffset(id, earlier));
+    result(management.resume(id));
+
+    eventually().until(() -> seen.contains("unread"));
+  }
+
+  private List<String> twoIdsInSlices(String entityType, int minSlice, int maxSlice) {
+    return IntStream.iterate(0, it -> it + 1)
+        .mapToObj(it -> entityType + "|" + it)
+        .filter(
+            it -> {
+              int slice = JournalQueries.get(system).sliceForPersistenceId(it);
+              return slice >= minSlice && slice <= maxSlice;
+            })
+        .limit(2)
+        .toList();
+  }
+
   /** Unlike Akka's provider, this one reveals its slices only when its query starts. */
-  private ProjectionId startWithOwnProvider(String key, int minSlice, int maxSlice) {
-    ProjectionId id = ProjectionId.of("Merged", key);
+  private ProjectionId startWithOwnProvider(String name, String key, int minSlice, int maxSlice) {
+    ProjectionId id = ProjectionId.of(name, key);
     var provider =
         new QueryProvider<EventEnvelope<String>>(
             stored ->
                 JournalQueries.get(system)
-                    .eventsBySlices("Merged", minSlice, maxSlice, stored.orElse(Offset.noOffset())),
+                    .eventsBySlices(name, minSlice, maxSlice, stored.orElse(Offset.noOffset())),
             EventEnvelope::offset);
     projections.start(
         TidemarkProjection.atLeastOnce(id, provider, () -> handler(it -> seen.add(it.event())))

@@ -176,30 +176,38 @@ final class InstanceOffsets {
         .thenCompose(replaced -> takeOver(instanceUpdate));
   }
 
-  private CompletionStage<StoredProjection> replaceOffsetOfPart(
+  private CompletionStage<?> replaceOffsetOfPart(
       ProjectionRecordId.Slices part, Optional<Object> offset) {
-    Query query = part.query();
-    UnaryOperator<ProjectionRecord> update = offsetUpdate(offset, query);
-    var rewind = new RewindReader(query.readerId(id.name()));
     return read(part)
         .thenCompose(
             old ->
-                Stages.traverse(
-                    query.partitions().stream()
-                        .filter(it -> mayMoveBack(old, update.apply(old), it))
-                        .toList(),
-                    partition -> journalOf(query).runCommand(partition, rewind)))
-        .thenCompose(rewound -> store.call(it -> it.takeOver(part, update)));
+                hasLost(part, old)
+                    ? CompletableFuture.completedFuture(null)
+                    : registerAnewIfCleared(part.query(), offset)
+                        .thenCompose(
+                            done ->
+                                store.call(
+                                    it -> it.takeOver(part, offsetUpdate(offset, part.query())))));
   }
 
   /**
-   * Returns whether a new offset may lie before the old one in a partition. A projection that only
-   * skips ahead must not be rewound, because it would lose the unread events of purged entities.
+   * Returns whether another instance has taken over a partition that this instance is only assumed
+   * to read, because its provider does not say which slices it has now.
    */
-  private static boolean mayMoveBack(ProjectionRecord old, ProjectionRecord next, int partition) {
-    Optional<Long> from = old.positionIn(partition).map(it -> it.next().offset());
-    Optional<Long> to = next.positionIn(partition).map(it -> it.next().offset());
-    return to.isEmpty() || (from.isPresent() && to.get() < from.get());
+  private boolean hasLost(ProjectionRecordId.Slices part, ProjectionRecord record) {
+    return part.query().isBySlices()
+        && !(provider.original() instanceof BySlicesSourceProvider)
+        && record.owner().filter(owner -> !owner.key().equals(id.key())).isPresent();
+  }
+
+  /**
+   * Makes compaction and purges treat a rebuild as a new reader. Any other offset may be meant to
+   * skip an event, so it must not cost the projection the unread events of purged entities.
+   */
+  private CompletionStage<?> registerAnewIfCleared(Query query, Optional<Object> offset) {
+    var rewind = new RewindReader(query.readerId(id.name()));
+    List<Integer> partitions = offset.isEmpty() ? query.partitions() : List.of();
+    return Stages.traverse(partitions, it -> journalOf(query).runCommand(it, rewind));
   }
 
   private JournalPartitions journalOf(Query query) {

@@ -121,8 +121,8 @@ public sealed interface JournalCommand {
       implements JournalCommand {}
 
   /**
-   * Lets a projection begin anew, because its offset is about to move backwards. Compaction waits
-   * for it from the start of the log, and it receives no events of the entities purged so far.
+   * Lets a projection begin anew, because its offset is about to be cleared. Compaction waits for
+   * it from the start of the log, and it receives no events of the entities purged so far.
    */
   record RewindReader(ReaderId reader) implements JournalCommand {}
 
