@@ -26,7 +26,9 @@ import java.util.stream.Stream;
 public final class ForkedJava {
   private static final Path DIR = Path.of("target", "class-archive").toAbsolutePath();
   private static final Path ARCHIVE = DIR.resolve("node.jsa");
-  private static final long TIMEOUT_SECONDS = 120;
+
+  /** Only guards against a hang. The dump has taken two minutes beside other tests. */
+  private static final long TIMEOUT_SECONDS = 600;
 
   private ForkedJava() {}
 
