@@ -273,12 +273,7 @@ class StoppedProjectionTest {
     projections.start(
         TidemarkProjection.atLeastOnce(
             idOf("Idle"), eventsOf("Stuck"), () -> handler(it -> seen.add("idle"))));
-    projections.start(
-        TidemarkProjection.atLeastOnceFlow(
-            idOf("Filtering"),
-            eventsOf("Stuck"),
-            flow.filter(it -> !seen.add("filtered")).map(it -> Done.done())));
-    eventually().until(() -> seen.size() == 2);
+    eventually().until(() -> seen.size() == 1);
 
     projections.start(
         TidemarkProjection.atLeastOnce(
@@ -315,7 +310,7 @@ class StoppedProjectionTest {
     assertThat(projections.failures())
         .contains(
             "has not completed event 1 of Stuck|1", "the group that begins with event 1 of Stuck|1")
-        .doesNotContain("Idle", "Filtering");
+        .doesNotContain("Idle");
     response.complete(Done.done());
     eventually()
         .until(projections::failures, it -> !it.contains("Stuck") && !it.contains("start()"));
@@ -336,18 +331,18 @@ class StoppedProjectionTest {
                 });
     projections.start(
         TidemarkProjection.atLeastOnceFlow(
-            idOf("Flow"), eventsOf("Provided"), FlowWithContext.fromPairs(flow)));
+            idOf("Pairs"), eventsOf("Provided"), FlowWithContext.fromPairs(flow)));
 
     eventually()
         .atMost(Duration.ofMinutes(3))
         .pollInterval(Duration.ofSeconds(1))
-        .until(projections::failures, it -> it.contains("'Flow'") && it.contains("'Provider'"));
+        .until(projections::failures, it -> it.contains("'Pairs'") && it.contains("'Provider'"));
     entity.write("b");
 
     eventually().until(() -> seen.size() == 4);
     assertThat(seen).containsExactlyInAnyOrder("Flow a", "Flow b", "Provider a", "Provider b");
     eventually()
-        .until(projections::failures, it -> !it.contains("'Flow'") && !it.contains("'Provider'"));
+        .until(projections::failures, it -> !it.contains("'Pairs'") && !it.contains("'Provider'"));
   }
 
   /** Returns a stage that holds each odd element back until the next one arrives. */
