@@ -26,7 +26,7 @@ spec:
         - {name: data, mountPath: /srv/data}
         - {name: tmp, mountPath: /tmp}
   volumes:
-    - name: tmp
-      emptyDir: {}
     - name: data
       persistentVolumeClaim: {claimName: data-tickets-0}
+    - name: tmp
+      emptyDir: {}
