@@ -3,7 +3,10 @@ package io.tidemark.internal.entityjournal.projection;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 
-/** Identifies one of the {@link ProjectionRecord}s of a projection. */
+/**
+ * Identifies one of the {@link ProjectionRecord}s in which a projection's offsets and pause flags
+ * are stored. A projection has several, so that its offsets stay valid when its instances change.
+ */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(value = ProjectionRecordId.Instance.class, name = "instance"),
