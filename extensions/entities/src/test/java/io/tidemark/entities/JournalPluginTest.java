@@ -224,11 +224,16 @@ class JournalPluginTest {
   @Tag("long")
   void a_snapshot_without_events_is_purged_only_through_its_own_journal() {
     ReplicatedJournal tenant = ReplicatedJournal.get(system, "tenant.journal");
-    Notebook.of(system, "remainder", "tenant.journal", "").write(1).storeSnapshot("one");
+    Notebook.of(system, "remainder", "tenant.journal", "").write(1).write(2).storeSnapshot("one");
     result(tenant.withoutOtherJournals().purge("remainder"));
 
     assertMessageContains(failureOf(tenant.purge("remainder")), "__journal has [SNAPSHOTS]");
     assertEquals(List.of("one"), Notebook.of("remainder").recovered());
+
+    // The snapshot cannot belong to an entity that has fewer events than it covers.
+    tenant("remainder").write(2L);
+    assertMessageContains(failureOf(tenant.purge("remainder")), "__journal has [SNAPSHOTS]");
+    result(tenant.withoutOtherJournals().purge("remainder"));
 
     result(ReplicatedJournal.get(system).purge("remainder"));
     assertEquals(List.of(), Notebook.of("remainder").recovered());

@@ -34,10 +34,14 @@ public record EntityPurge(String persistenceId, boolean dropsUnread) {
       return heads.keySet();
     }
 
+    long sequenceNrOf(Kind kind) {
+      return heads.getOrDefault(kind, StreamHead.NONE).sequenceNr();
+    }
+
     /** A snapshot with the sequence number 0 is that of an actor without any events. */
-    boolean hasOnlySnapshotsOfEvents() {
-      StreamHead snapshots = heads.get(Kind.SNAPSHOTS);
-      return heads.size() == 1 && snapshots != null && snapshots.sequenceNr() > 0;
+    boolean hasOnlySnapshotsOf(Contents entity) {
+      long sequenceNr = sequenceNrOf(Kind.SNAPSHOTS);
+      return heads.size() == 1 && sequenceNr > 0 && sequenceNr <= entity.sequenceNrOf(Kind.EVENTS);
     }
   }
 
@@ -53,7 +57,7 @@ public record EntityPurge(String persistenceId, boolean dropsUnread) {
         .thenCompose(
             own ->
                 Stages.traverse(otherJournals.get().toList(), this::readContents)
-                    .thenCompose(others -> eraseSnapshotsElsewhere(own.kinds(), others)))
+                    .thenCompose(others -> eraseSnapshotsElsewhere(own, others)))
         // The events go last, because a repeated purge needs them to recognize the snapshots.
         .thenCompose(done -> erase(journal, dropsUnread));
   }
@@ -71,12 +75,12 @@ public record EntityPurge(String persistenceId, boolean dropsUnread) {
             });
   }
 
-  private CompletionStage<?> eraseSnapshotsElsewhere(Set<Kind> own, List<Contents> others) {
+  private CompletionStage<?> eraseSnapshotsElsewhere(Contents own, List<Contents> others) {
     List<Contents> found = others.stream().filter(it -> !it.kinds().isEmpty()).toList();
-    // An entity has one snapshot store, and snapshots belong to it only if it has events.
-    boolean lacksSnapshots = own.contains(Kind.EVENTS) && !own.contains(Kind.SNAPSHOTS);
+    // An entity has one snapshot store.
+    boolean hasSnapshots = own.kinds().contains(Kind.SNAPSHOTS);
     for (Contents other : found) {
-      if (!lacksSnapshots || found.size() > 1 || !other.hasOnlySnapshotsOfEvents()) {
+      if (hasSnapshots || found.size() > 1 || !other.hasOnlySnapshotsOf(own)) {
         throw new JournalException(
             ErrorCode.INVALID_REQUEST,
             ("Entity %s: the journal %s has %s with the same ID, which may belong to a different"
