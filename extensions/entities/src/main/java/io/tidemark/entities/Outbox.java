@@ -254,7 +254,8 @@ public final class Outbox {
 
   /**
    * Skips an event that keeps failing, so that no records are published for it. You can call it on
-   * any node, and the outbox continues at its next retry, within 5 seconds.
+   * any node, and the outbox continues at its next retry, within 5 seconds. An attempt that
+   * succeeds before then still publishes the event.
    *
    * @param id the entity's persistence ID, or the state machine's ID
    * @param sequenceNr the event's sequence number, as shown in the cluster's status

@@ -19,6 +19,7 @@ import io.tidemark.serialization.Serializer;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -110,6 +111,20 @@ class FailingEventsTest {
     assertThat(result(log.partitions().skipEvent(idIn("Stuck", 0), 1))).isTrue();
 
     assertEquals(List.of(2), result(stuck));
+  }
+
+  @Test
+  void an_event_that_has_failed_cannot_be_skipped_once_it_is_published() {
+    Notebook.of(idIn("Recovered", 0)).write("1");
+    var isBroken = new AtomicBoolean(true);
+    var log = SharedNode.outboxLogOf("Recovered", it -> Integer.valueOf(isBroken.get() ? "x" : it));
+    var published = SharedNode.firstMessages(log, 0);
+    awaitFailure("outbox/Recovered", idIn("Recovered", 0), 1);
+    isBroken.set(false);
+    result(published);
+    result(log.setCompactionLimit(0, result(log.lastApplicationOffset(0)) + 1));
+
+    assertThat(result(log.partitions().skipEvent(idIn("Recovered", 0), 1))).isFalse();
   }
 
   @Test

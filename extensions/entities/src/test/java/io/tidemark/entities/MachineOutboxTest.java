@@ -15,6 +15,7 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.readers.ReaderRequest.SetStatus;
 import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machines.Command;
@@ -126,7 +127,7 @@ class MachineOutboxTest {
     write(notes, "deleted", "");
     write(notes, "after the gap", "1");
     var client = StartedMachineType.of(notes).outboxClient("notes");
-    result(client.setStatus(0, Registration.Status.EXPIRED));
+    result(client.updateReader(0, new SetStatus(client.reader(), Registration.Status.EXPIRED)));
     await().atMost(LONG).until(() -> eventsAfterCompaction(type), it -> it == 2);
 
     mayContinue.complete(null);
@@ -139,7 +140,7 @@ class MachineOutboxTest {
     assertThat(received).doesNotContain("after the gap");
     assertThat(BackgroundFailures.get(system).current().toString())
         .contains("tidemark reader resume --topic __machines.expiring outbox/notes");
-    result(client.setStatus(0, Registration.Status.ACTIVE));
+    result(client.updateReader(0, new SetStatus(client.reader(), Registration.Status.ACTIVE)));
     await().atMost(LONG).until(() -> received.contains("after the gap"));
     result(outbox.stop());
   }

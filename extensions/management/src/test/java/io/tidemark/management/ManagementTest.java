@@ -20,7 +20,6 @@ import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.IndexKey;
-import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.SerializedPayload;
@@ -32,6 +31,7 @@ import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.jvm.ProjectTree;
@@ -250,10 +250,9 @@ class ManagementTest {
 
     var byTag =
         new ProjectionSource.Query(topic, IndexKey.tag(StreamId.Kind.EVENTS, "carts"), 0, 1023);
-    var reader =
-        new JournalCommand.RegisterReader(byTag.readerId("totals"), /* isNewInstance= */ false, 0);
+    var reader = new Register(byTag.readerId("totals"), /* isNewInstance= */ false, 0);
     journal
-        .runCommand(topic.partitionOf(StreamId.Kind.EVENTS.of("Cart|1")), reader)
+        .updateReader(topic.partitionOf(StreamId.Kind.EVENTS.of("Cart|1")), reader)
         .thenCompose(registered -> events.delete("Cart|1", 1))
         .toCompletableFuture()
         .join();

@@ -23,11 +23,11 @@ import io.tidemark.entities.ReplicatedJournal;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.projection.ProjectionOffsets;
 import io.tidemark.internal.entityjournal.IndexKey;
-import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Owner;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
+import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.List;
@@ -54,7 +54,7 @@ class RegisteredProjectionTest {
               """
               include required(classpath("tidemark-journal.conf"))
               tidemark.entities.partitions = 2
-              tidemark.resized-projections = [Declared, Merged, Split]
+              tidemark.resized-projections = [Declared, Gained, Merged, Split]
               akka.projection.management { ask-timeout = 60 s, operation-timeout = 60 s }
               """);
 
@@ -144,9 +144,9 @@ class RegisteredProjectionTest {
               .call(
                   it ->
                       it.partitions()
-                          .runCommand(
+                          .updateReader(
                               partition,
-                              new RegisterReader(reader, /* isNewInstance= */ false, 1_000_000))));
+                              new Register(reader, /* isNewInstance= */ false, 1_000_000))));
     }
     seen.clear();
 
@@ -179,6 +179,29 @@ class RegisteredProjectionTest {
     result(management.resume(id));
 
     eventually().until(() -> seen.containsAll(all));
+  }
+
+  @Test
+  void a_rebuild_receives_no_earlier_purged_events_in_the_slices_that_its_instance_gains() {
+    List<String> upper = twoIdsInSlices("Gained", 512, 1023);
+    upper.forEach(it -> entity(it).write(it));
+    ProjectionId id = startWithOwnProvider("Gained", "0", 0, 511);
+    ProjectionId second = startWithOwnProvider("Gained", "1", 512, 1023);
+    projections.awaitManageable(id);
+    projections.awaitManageable(second);
+    result(journal.awaitProjection(upper.get(1), second, management::getOffset, AWAIT_TIMEOUT));
+    result(management.pause(id));
+    projections.stopAll();
+    result(journal.purge(upper.get(0)));
+    seen.clear();
+
+    startWithOwnProvider("Gained", "0", 0, 1023);
+    projections.awaitManageable(id);
+    result(management.clearOffset(id));
+    result(management.resume(id));
+
+    eventually().until(() -> seen.contains(upper.get(1)));
+    assertThat(seen).containsExactly(upper.get(1));
   }
 
   @Test

@@ -4,7 +4,6 @@ import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.OUTBOX_MISSES_NO_WRITE;
 
 import io.tidemark.internal.entityjournal.IndexKey;
-import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScanPage;
@@ -12,6 +11,7 @@ import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
 import java.util.concurrent.CompletableFuture;
@@ -56,10 +56,7 @@ public final class JournalTailReader {
 
   public CompletableFuture<?> setCompactionLimit() {
     ReaderId reader = IndexKey.all(StreamId.Kind.EVENTS).readerId("outbox/simulated");
-    return port.runCommand(
-            0,
-            new JournalCommand.RegisterReader(
-                reader, /* isNewInstance= */ false, position.offset()))
+    return port.updateReader(0, new Register(reader, /* isNewInstance= */ false, position.offset()))
         .thenRun(() -> limitSetAtOffset = limitSetAtOffset < 0 ? history().end() : limitSetAtOffset)
         .toCompletableFuture();
   }

@@ -22,8 +22,8 @@ import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.IndexKey;
-import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineException;
 import io.tidemark.machines.MachineSet;
@@ -32,6 +32,7 @@ import io.tidemark.machines.Machines;
 import io.tidemark.machines.Query;
 import io.tidemark.machines.internal.StartedMachineType;
 import io.tidemark.machines.internal.core.MachinesStatus;
+import io.tidemark.machines.internal.core.OutboxCalls;
 import io.tidemark.management.TidemarkDashboard;
 import io.tidemark.recipes.FencedLock;
 import io.tidemark.recipes.Locks;
@@ -52,6 +53,9 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("long")
 class MachineTopicsTest {
+  private static final Register REGISTER_OUTBOX =
+      new Register(OutboxCalls.readerId("o"), /* isNewInstance= */ false, 0);
+
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
   record Add() implements Command<Long, Long> {}
@@ -132,6 +136,7 @@ class MachineTopicsTest {
   @Test
   void skip_event_command_accepts_only_the_journal_event_on_which_the_outbox_failed() {
     var outbox = new JournalOutboxClient(Services.of(Node.of(TIDEMARK.node(1))).journal(), "o");
+    join(outbox.updateReader(outbox.partitionOf("A|a & b"), REGISTER_OUTBOX));
     assertFalse(join(outbox.reportFailure("A|a & b", 2, 7)));
 
     assertEquals(1, run("skip-event", "outbox/o", "A|a & b", "3"));
@@ -144,7 +149,7 @@ class MachineTopicsTest {
   void skip_event_command_accepts_only_the_state_machine_event_on_which_the_outbox_failed() {
     var type = MachineType.of("published", 0).withPartitions(1);
     var outbox = StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).outboxClient("o");
-    join(outbox.setCompactionLimit(0, 0));
+    join(outbox.updateReader(0, REGISTER_OUTBOX));
     assertFalse(join(outbox.reportFailure("a & b", 2, 1)));
 
     assertEquals(1, run("skip-event", "--topic", type.topic(), "outbox/o", "a & b", "3"));
@@ -156,22 +161,22 @@ class MachineTopicsTest {
   void reader_command_retires_a_known_projection_or_outbox_for_good() {
     var journal = Services.of(Node.of(TIDEMARK.node(1))).journal();
     var projection =
-        new JournalCommand.RegisterReader(
+        new Register(
             IndexKey.tag(StreamId.Kind.EVENTS, "tag").readerId("projection/a & b"),
             /* isNewInstance= */ false,
             0);
     var type = MachineType.of("retiring", 0).withPartitions(1);
     var outbox = StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).outboxClient("o");
-    join(journal.runCommand(3, projection));
-    join(outbox.setCompactionLimit(0, 0));
+    join(journal.updateReader(3, projection));
+    join(outbox.updateReader(0, REGISTER_OUTBOX));
 
     assertEquals(1, run("reader", "retire", "outbox/unknown"));
     assertEquals(0, run("reader", "retire", "projection/a & b"));
     assertEquals(0, run("reader", "retire", "--topic", type.topic(), "outbox/o"));
 
-    assertThatThrownBy(() -> join(journal.runCommand(3, projection)))
+    assertThatThrownBy(() -> join(journal.updateReader(3, projection)))
         .hasMessageContaining("was retired");
-    assertThatThrownBy(() -> join(outbox.setCompactionLimit(0, 0)))
+    assertThatThrownBy(() -> join(outbox.updateReader(0, REGISTER_OUTBOX)))
         .hasMessageContaining("was retired");
   }
 

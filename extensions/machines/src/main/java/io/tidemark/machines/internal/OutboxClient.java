@@ -4,14 +4,11 @@ import io.tidemark.cluster.internal.hosting.OutboxPartitions;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
+import io.tidemark.internal.readers.ReaderRequest;
 import io.tidemark.internal.readers.Registration;
-import io.tidemark.machines.internal.core.OutboxRequest;
-import io.tidemark.machines.internal.core.OutboxRequest.FindResumeOffset;
-import io.tidemark.machines.internal.core.OutboxRequest.ReportFailure;
-import io.tidemark.machines.internal.core.OutboxRequest.SetLimit;
-import io.tidemark.machines.internal.core.OutboxRequest.SetStatus;
-import io.tidemark.machines.internal.core.OutboxRequest.SkipEvent;
+import io.tidemark.machines.internal.core.OutboxCalls;
 import io.tidemark.machines.internal.core.model.MachineCall;
+import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -27,17 +24,16 @@ public record OutboxClient(
     return GroupRequestRules.machineOutboxName(outboxName, topic);
   }
 
-  /**
-   * Raises the offset below which a partition may compact its events, and completes with the
-   * resulting limit.
-   */
-  public CompletionStage<Long> setCompactionLimit(int partition, long offset) {
-    return send(partition, new SetLimit(offset));
+  @Override
+  public int partitionOf(String machineId) {
+    return MachineCall.partitionOf(machineId, partitionCount);
   }
 
   @Override
-  public CompletionStage<Boolean> setStatus(int partition, Registration.Status status) {
-    return send(partition, new SetStatus(status)).thenApply(it -> it != 0);
+  public CompletionStage<Optional<Registration>> updateReader(
+      int partition, ReaderRequest request) {
+    return send(partition, OutboxCalls.updateReader(outboxName, request))
+        .thenApply(reply -> reply.readList(Registration::read).stream().findAny());
   }
 
   /**
@@ -46,28 +42,13 @@ public record OutboxClient(
    */
   public CompletionStage<Long> findResumeOffset(
       int partition, long committedOffset, int leaderEpoch) {
-    return send(partition, new FindResumeOffset(committedOffset, leaderEpoch));
+    return send(partition, OutboxCalls.findResumeOffset(outboxName, committedOffset, leaderEpoch))
+        .thenApply(FieldReader::readVarlong);
   }
 
-  @Override
-  public CompletionStage<Boolean> reportFailure(String machineId, long sequenceNr, long offset) {
-    var request = new ReportFailure(offset, OutboxRequest.eventName(machineId, sequenceNr));
-    return send(MachineCall.partitionOf(machineId, partitionCount), request)
-        .thenApply(it -> it != 0);
-  }
-
-  @Override
-  public CompletionStage<Boolean> skipEvent(String machineId, long sequenceNr) {
-    var request = new SkipEvent(OutboxRequest.eventName(machineId, sequenceNr));
-    return send(MachineCall.partitionOf(machineId, partitionCount), request)
-        .thenApply(it -> it != 0);
-  }
-
-  /** Sends a request to a partition's leader, and decodes the reply as a number. */
-  private CompletionStage<Long> send(int partition, OutboxRequest request) {
-    MachineCall call = request.toMachineCall(outboxName);
+  private CompletionStage<FieldReader> send(int partition, MachineCall call) {
     return sender
         .send("A request of outbox " + outboxName, OperationKind.COMMAND, call, count -> partition)
-        .thenApply(reply -> new FieldReader(reply.bytes()).readVarlong());
+        .thenApply(reply -> new FieldReader(reply.bytes()));
   }
 }

@@ -10,7 +10,6 @@ import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.JournalOffset;
 import io.tidemark.entities.internal.projection.JournalOffsetCodec;
 import io.tidemark.entities.internal.projection.ProjectionOffsets;
-import io.tidemark.internal.entityjournal.JournalCommand.RewindReader;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
@@ -20,6 +19,7 @@ import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
+import io.tidemark.internal.readers.ReaderRequest;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -183,11 +183,9 @@ final class InstanceOffsets {
             old ->
                 hasLost(part, old)
                     ? CompletableFuture.completedFuture(null)
-                    : registerAnewIfCleared(part.query(), offset)
-                        .thenCompose(
-                            done ->
-                                store.call(
-                                    it -> it.takeOver(part, offsetUpdate(offset, part.query())))));
+                    : store
+                        .call(it -> it.takeOver(part, offsetUpdate(offset, part.query())))
+                        .thenCompose(replaced -> registerAnewIf(offset.isEmpty(), part.query())));
   }
 
   /**
@@ -201,13 +199,14 @@ final class InstanceOffsets {
   }
 
   /**
-   * Makes compaction and purges treat a rebuild as a new reader. Any other offset may be meant to
-   * skip an event, so it must not cost the projection the unread events of purged entities.
+   * Makes compaction and purges treat a rebuild as a new reader, which costs it the unread events
+   * of purged entities. This must therefore follow the write that clears the offset, which may
+   * fail. Any other offset may be meant to skip an event, and keeps the registration.
    */
-  private CompletionStage<?> registerAnewIfCleared(Query query, Optional<Object> offset) {
-    var rewind = new RewindReader(query.readerId(id.name()));
-    List<Integer> partitions = offset.isEmpty() ? query.partitions() : List.of();
-    return Stages.traverse(partitions, it -> journalOf(query).runCommand(it, rewind));
+  CompletionStage<?> registerAnewIf(boolean isCleared, Query query) {
+    var rewind = new ReaderRequest.Rewind(query.readerId(id.name()));
+    List<Integer> partitions = isCleared ? query.partitions() : List.of();
+    return Stages.traverse(partitions, it -> journalOf(query).updateReader(it, rewind));
   }
 
   private JournalPartitions journalOf(Query query) {

@@ -3,13 +3,13 @@ package io.tidemark.projection.internal;
 import akka.actor.Cancellable;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.entities.internal.journal.JournalStores;
-import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
 import io.tidemark.internal.entityjournal.projection.ProjectionBacklog;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
 import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.internal.readers.ReaderRegistry;
+import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
@@ -58,8 +58,8 @@ final class JournalRegistration {
     return Stages.traverse(
         query.inAllSlices().partitions(),
         partition -> {
-          var command = new RegisterReader(reader, starting.contains(partition), limit);
-          return journal.call(started -> started.partitions().runCommand(partition, command));
+          var request = new Register(reader, starting.contains(partition), limit);
+          return journal.call(started -> started.partitions().updateReader(partition, request));
         });
   }
 

@@ -282,13 +282,14 @@ final class OffsetWriter implements QueryObserver {
     String slices = startingQuery.minSlice() + "-" + startingQuery.maxSlice();
     // If two conflicting instances start together, this order lets one of them win everywhere.
     for (ProjectionRecordId id : ids) {
-      takenOver = takenOver.thenCompose(done -> takeOver(id, slices, this::withOffsetOfInstance));
+      takenOver = takenOver.thenCompose(done -> takeOver(id, slices, record -> record));
     }
     ProjectionRecord instance =
         instanceRecord()
             .withSource(startingQuery)
             .withProgress(Phase.STARTED, List.of(), List.of());
     return takenOver
+        .thenCompose(done -> Stages.traverse(ids, this::applyOffsetOfInstance))
         .thenCompose(
             done ->
                 Stages.traverse(
@@ -303,10 +304,16 @@ final class OffsetWriter implements QueryObserver {
   /**
    * Applies an offset that an operator or a finite query has stored before this query was known.
    */
-  private ProjectionRecord withOffsetOfInstance(ProjectionRecord record) {
+  private CompletionStage<?> applyOffsetOfInstance(ProjectionRecordId.Slices id) {
     ProjectionRecord instance = instanceRecord();
-    boolean hasOffset = instance.phase() == Phase.RESET || !instance.offset().isEmpty();
-    return hasOffset ? record.withProgress(Phase.RESET, List.of(), instance.offset()) : record;
+    if (instance.phase() != Phase.RESET && instance.offset().isEmpty()) {
+      return CompletableFuture.completedFuture(null);
+    }
+    ProjectionRecord old = requireOwned(id).record();
+    // A record still has a saved offset if the instance has gained its slices since the clearing.
+    boolean isCleared = instance.offset().isEmpty() && old.phase() == Phase.SAVED;
+    return write(id, old.withProgress(Phase.RESET, List.of(), instance.offset()))
+        .thenCompose(written -> offsets.registerAnewIf(isCleared, id.query()));
   }
 
   @Override

@@ -4,12 +4,13 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.ReaderRequest;
 import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.stream.StreamHead;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Optional;
 
 /**
  * A command that a node sends to the leader of one partition of the replicated journal, for example
@@ -110,24 +111,8 @@ public sealed interface JournalCommand {
    */
   record WithDeadline(long deadlineMs, JournalCommand command) implements JournalCommand {}
 
-  /**
-   * Registers an outbox or a projection, or raises the offset below which it has processed
-   * everything. Log compaction keeps the events from that offset on.
-   *
-   * @param isNewInstance whether a projection's instance begins to read this partition, in which
-   *     case compaction waits again for a reader whose progress had become unknown
-   */
-  record RegisterReader(ReaderId reader, boolean isNewInstance, long limit)
-      implements JournalCommand {}
-
-  /**
-   * Lets a projection begin anew, because its offset is about to be cleared. Compaction waits for
-   * it from the start of the log, and it receives no events of the entities purged so far.
-   */
-  record RewindReader(ReaderId reader) implements JournalCommand {}
-
-  /** Retires a reader, or resumes an expired one. It is accepted if the name is registered. */
-  record SetReaderStatus(String name, Registration.Status status) implements JournalCommand {}
+  /** Changes the registration of an outbox or a projection. */
+  record ForReader(ReaderRequest request) implements JournalCommand {}
 
   /**
    * Closes a partition to entities' recoveries and appends during a journal migration, or reopens
@@ -142,27 +127,30 @@ public sealed interface JournalCommand {
    * @param position the log end offset in the reply to a {@link Recover} or to a command that
    *     missed its deadline, and −1 otherwise
    * @param timeMs the leader's timestamp for new records, valid only if the position is not −1
-   * @param compactionLimit the resulting limit in the reply to {@link RegisterReader}, and −1
-   *     otherwise
+   * @param reader the resulting registration in the reply to {@link ForReader}, if there is one
    */
   record Result(
-      boolean accepted, StreamHead head, long position, long timeMs, long compactionLimit) {
+      boolean accepted,
+      StreamHead head,
+      long position,
+      long timeMs,
+      Optional<Registration> reader) {
     private static final int ACCEPTED = 1;
     private static final int HAS_POSITION = 2;
-    private static final int HAS_LIMIT = 4;
+    private static final int HAS_READER = 4;
     private static final long ABSENT = -1;
 
     public Result(boolean accepted, StreamHead head, long position, long timeMs) {
-      this(accepted, head, position, timeMs, ABSENT);
+      this(accepted, head, position, timeMs, Optional.empty());
     }
 
     public Result(boolean accepted, StreamHead head) {
       this(accepted, head, ABSENT, 0);
     }
 
-    /** Creates the reply to {@link RegisterReader}, with the limit that is now in effect. */
-    public static Result ofCompactionLimit(long limit) {
-      return new Result(/* accepted= */ true, StreamHead.NONE, ABSENT, /* timeMs= */ 0, limit);
+    /** Creates the reply to {@link ForReader}. */
+    public static Result ofReader(Optional<Registration> reader) {
+      return new Result(/* accepted= */ true, StreamHead.NONE, ABSENT, /* timeMs= */ 0, reader);
     }
 
     public ByteBuffer encode() {
@@ -171,15 +159,15 @@ public sealed interface JournalCommand {
       if (position >= 0) {
         flags |= HAS_POSITION;
       }
-      if (compactionLimit >= 0) {
-        flags |= HAS_LIMIT;
+      if (reader.isPresent()) {
+        flags |= HAS_READER;
       }
       out.writeVarlong(flags).writeVarlong(head.sequenceNr()).writeVarlong(head.offset());
       if (position >= 0) {
         out.writeVarlong(position).writeVarlong(timeMs);
       }
-      if (compactionLimit >= 0) {
-        out.writeVarlong(compactionLimit);
+      if (reader.isPresent()) {
+        Registration.write(out, reader.get());
       }
       return ByteBuffer.wrap(out.toArray());
     }
@@ -206,8 +194,9 @@ public sealed interface JournalCommand {
       boolean hasPosition = (flags & HAS_POSITION) != 0;
       long position = hasPosition ? in.readVarlong() : ABSENT;
       long timeMs = hasPosition ? in.readVarlong() : 0;
-      long limit = (flags & HAS_LIMIT) != 0 ? in.readVarlong() : ABSENT;
-      return new Result((flags & ACCEPTED) != 0, head, position, timeMs, limit);
+      Optional<Registration> reader =
+          (flags & HAS_READER) != 0 ? Optional.of(Registration.read(in)) : Optional.empty();
+      return new Result((flags & ACCEPTED) != 0, head, position, timeMs, reader);
     }
   }
 
@@ -240,15 +229,10 @@ public sealed interface JournalCommand {
       out.writeVarlong(4).writeString(recover.key());
     } else if (this instanceof WithDeadline withDeadline) {
       withDeadline.command().write(out.writeVarlong(5).writeVarlong(withDeadline.deadlineMs()));
-    } else if (this instanceof RegisterReader request) {
-      ReaderId.write(out.writeVarlong(3), request.reader());
-      out.writeVarlong(request.isNewInstance() ? 1 : 0).writeVarlong(request.limit());
-    } else if (this instanceof RewindReader request) {
-      ReaderId.write(out.writeVarlong(8), request.reader());
-    } else if (this instanceof SetReaderStatus change) {
-      out.writeVarlong(6).writeString(change.name()).writeString(change.status().name());
+    } else if (this instanceof ForReader command) {
+      command.request().write(out.writeVarlong(3));
     } else if (this instanceof SetClosed change) {
-      out.writeVarlong(7).writeVarlong(change.closed() ? 1 : 0);
+      out.writeVarlong(6).writeVarlong(change.closed() ? 1 : 0);
     } else {
       throw new IllegalArgumentException("unknown command " + this);
     }
@@ -283,11 +267,9 @@ public sealed interface JournalCommand {
                       new Entry(
                           it.readVarlong(), it.readVarlong(), it.readVarlong(), it.readBytes())));
       case 2 -> new Purge(in.readString(), in.readString(), in.readVarlong() != 0);
-      case 3 -> new RegisterReader(ReaderId.read(in), in.readVarlong() != 0, in.readVarlong());
+      case 3 -> new ForReader(ReaderRequest.read(in));
       case 4 -> new Recover(in.readString());
-      case 6 -> new SetReaderStatus(in.readString(), Registration.Status.valueOf(in.readString()));
-      case 7 -> new SetClosed(in.readVarlong() != 0);
-      case 8 -> new RewindReader(ReaderId.read(in));
+      case 6 -> new SetClosed(in.readVarlong() != 0);
       default -> throw NewerFormatException.unknownKind("journal command", kind);
     };
   }

@@ -6,6 +6,11 @@ import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.readers.ReaderRequest.Register;
+import io.tidemark.internal.readers.ReaderRequest.ReportFailure;
+import io.tidemark.internal.readers.ReaderRequest.Rewind;
+import io.tidemark.internal.readers.ReaderRequest.SetStatus;
+import io.tidemark.internal.readers.ReaderRequest.SkipEvent;
 import io.tidemark.internal.readers.Registration.Status;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
@@ -13,8 +18,10 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -98,8 +105,12 @@ public final class ReaderRegistry {
     return committed.get(id);
   }
 
-  /** Returns why the leader must not {@link #register} a reader, or null if it may. */
-  public @Nullable String refusalOf(ReaderId id) {
+  /** Returns why the leader must not {@link #handle} a request, or null if it may. */
+  public @Nullable String refusalOf(ReaderRequest request) {
+    return request instanceof Register register ? refusalOf(register.reader()) : null;
+  }
+
+  private @Nullable String refusalOf(ReaderId id) {
     for (Registration other : latest.values()) {
       String refusal = other.id().name().equals(id.name()) ? conflictWith(other, id) : null;
       if (refusal != null) {
@@ -134,51 +145,61 @@ public final class ReaderRegistry {
   }
 
   /**
-   * Registers a reader that {@link #refusalOf} permits, or raises its limit. Returns the resulting
-   * limit, which decreases only when a new instance starts for a reader that was {@link
-   * Registration#UNTRACKED}.
+   * Carries out a request that {@link #refusalOf} permits. Returns the reader's resulting
+   * registration, which for several tags is any one of them.
    */
-  public long register(ReaderId id, boolean isNewInstance, long limit) {
-    Registration old = latest.get(id);
-    if (old == null || (old.limit() == Registration.UNTRACKED && isNewInstance)) {
-      old = beginningNow(id, limit, Status.ACTIVE);
+  public Optional<Registration> handle(ReaderRequest request) {
+    if (request instanceof Register register) {
+      return Optional.of(store(register(register)));
+    } else if (request instanceof Rewind rewind) {
+      return Optional.ofNullable(latest.get(rewind.reader())).map(old -> store(rewind(old)));
+    } else if (request instanceof SetStatus change) {
+      return update(change.name(), old -> withStatus(old, change.status()));
+    } else if (request instanceof ReportFailure failure) {
+      return update(failure.name(), old -> old.withFailure(failure.eventHash(), failure.offset()));
+    } else if (request instanceof SkipEvent skip) {
+      return update(skip.name(), old -> old.withSkipped(skip.eventHash()));
     }
-    Registration next = old.withLimit(Math.max(old.limit(), limit));
-    store(next);
-    return next.limit();
+    throw new IllegalArgumentException("unknown request " + request);
   }
 
-  /**
-   * Treats a reader as if it had registered just now, but keeps its status. Returns false, and
-   * changes nothing, if compaction does not track the reader.
-   */
-  public boolean rewind(ReaderId id) {
-    Registration old = latest.get(id);
-    if (old == null || old.limit() == Registration.UNTRACKED) {
-      return false;
+  private Optional<Registration> update(String name, UnaryOperator<Registration> change) {
+    List<Registration> changed =
+        latest.values().stream().filter(it -> it.id().name().equals(name)).map(change).toList();
+    changed.forEach(this::store);
+    return changed.stream().findFirst();
+  }
+
+  /** Lowers a limit only when a new instance starts for a reader that was untracked. */
+  private Registration register(Register request) {
+    long limit =
+        request.limit() == Registration.UNTRACKED
+            ? Registration.UNTRACKED
+            : Math.min(request.limit(), requireLog().nextOffset());
+    Registration old = latest.get(request.reader());
+    if (old == null || (old.limit() == Registration.UNTRACKED && request.isNewInstance())) {
+      return beginningNow(request.reader(), limit, Status.ACTIVE);
     }
-    store(beginningNow(id, /* limit= */ 0, old.status()));
-    return true;
+    return old.withLimit(Math.max(old.limit(), limit));
+  }
+
+  /** Treats a tracked reader as if it had registered just now, but keeps its status. */
+  private Registration rewind(Registration old) {
+    return old.limit() == Registration.UNTRACKED
+        ? old
+        : beginningNow(old.id(), /* limit= */ 0, old.status());
   }
 
   private Registration beginningNow(ReaderId id, long limit, Status status) {
     ReplicatedStateLog leaderLog = requireLog();
-    return new Registration(id, limit, leaderLog.nextOffset(), leaderLog.timestamp(), status);
+    return new Registration(
+        id, limit, leaderLog.nextOffset(), leaderLog.timestamp(), status, List.of());
   }
 
-  /**
-   * Retires all registrations with a name, or resumes those that have expired. Returns whether the
-   * name is known.
-   */
-  public boolean setStatus(String name, Status status) {
-    List<Registration> named =
-        latest.values().stream().filter(it -> it.id().name().equals(name)).toList();
-    for (Registration registration : named) {
-      if (registration.status() != status && registration.status() != Status.RETIRED) {
-        store(registration.withStatus(status, requireLog().timestamp()));
-      }
-    }
-    return !named.isEmpty();
+  private Registration withStatus(Registration old, Status status) {
+    return old.status() == status || old.status() == Status.RETIRED
+        ? old
+        : old.withStatus(status, requireLog().timestamp());
   }
 
   /** Expires the readers for which compaction has waited too long, if this replica leads. */
@@ -244,10 +265,11 @@ public final class ReaderRegistry {
     return oldest == null ? appliedOffset : Math.max(lowestLimit, oldest.firstOffset());
   }
 
-  private void store(Registration registration) {
+  private Registration store(Registration registration) {
     if (!registration.equals(latest.put(registration.id(), registration))) {
       append.accept(registration);
     }
+    return registration;
   }
 
   private ReplicatedStateLog requireLog() {
@@ -258,12 +280,12 @@ public final class ReaderRegistry {
   }
 
   public void writeCheckpoint(FieldWriter fields) {
-    fields.writeList(committed.values(), (out, it) -> out.writeBytes(it.encode()));
+    fields.writeList(committed.values(), Registration::write);
     deletions.writeCheckpoint(fields);
   }
 
   public void readCheckpoint(FieldReader fields) {
-    fields.readList(in -> Registration.decode(in.readBytes())).forEach(this::apply);
+    fields.readList(Registration::read).forEach(this::apply);
     deletions.readCheckpoint(fields);
   }
 }

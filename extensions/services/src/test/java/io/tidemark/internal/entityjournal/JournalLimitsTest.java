@@ -15,6 +15,7 @@ import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.internal.readers.ReaderRegistry;
+import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -100,7 +101,7 @@ class JournalLimitsTest {
   void the_number_of_outboxes_is_reported_as_a_ratio_of_the_limit() {
     for (int i = 0; i < 750; i++) {
       ReaderId reader = IndexKey.all(StreamId.Kind.EVENTS).readerId("outbox/" + i);
-      run(new JournalCommand.RegisterReader(reader, /* isNewInstance= */ false, 0));
+      run(new JournalCommand.ForReader(new Register(reader, /* isNewInstance= */ false, 0)));
     }
     state.handleTimePassed();
 

@@ -7,9 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.JournalException;
-import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
-import io.tidemark.internal.entityjournal.JournalCommand.SetReaderStatus;
 import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.ReaderRequest.Register;
+import io.tidemark.internal.readers.ReaderRequest.SetStatus;
 import io.tidemark.internal.readers.Registration.Status;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -153,7 +153,7 @@ class RandomReadersTest {
 
     private void addOrRetire(Reader reader) {
       if (random.nextInt(3) == 0) {
-        partition.run(new SetReaderStatus(reader.id.name(), Status.RETIRED));
+        partition.run(new SetStatus(reader.id.name(), Status.RETIRED));
         reader.isRetired = true;
       } else if (random.nextBoolean()) {
         addReader();
@@ -166,7 +166,7 @@ class RandomReadersTest {
               ? IndexKey.type(StreamId.Kind.EVENTS, "Cart")
               : IndexKey.tag(StreamId.Kind.EVENTS, "tag");
       Reader reader = new Reader("projection/" + readers.size(), selection, partition);
-      partition.run(new RegisterReader(reader.id, /* isNewInstance= */ false, 0));
+      partition.run(new Register(reader.id, /* isNewInstance= */ false, 0));
       readers.add(reader);
     }
 
@@ -200,7 +200,7 @@ class RandomReadersTest {
       }
       if (random.nextBoolean()) {
         reader.limit = reader.savedPosition;
-        partition.run(new RegisterReader(reader.id, /* isNewInstance= */ false, reader.limit));
+        partition.run(new Register(reader.id, /* isNewInstance= */ false, reader.limit));
       }
     }
 
@@ -240,7 +240,7 @@ class RandomReadersTest {
               && removals.stream().anyMatch(it -> it.offset >= reader.limit && it.timeMs <= dueMs),
           reader.id + " has expired too early");
       outcomes.add(Outcome.EXPIRED);
-      partition.run(new SetReaderStatus(reader.id.name(), Status.ACTIVE));
+      partition.run(new SetStatus(reader.id.name(), Status.ACTIVE));
       reader.promisedFrom = partition.endOffset();
       reader.activeSinceMs = partition.nowMs;
     }

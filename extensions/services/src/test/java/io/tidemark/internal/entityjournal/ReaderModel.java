@@ -12,6 +12,8 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.readers.ReaderRequest;
+import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -85,6 +87,10 @@ final class ReaderModel {
     ByteBuffer reply = state.handleCommand(command.encode());
     commit();
     return JournalCommand.Result.decode(reply);
+  }
+
+  Optional<Registration> run(ReaderRequest request) {
+    return run(new JournalCommand.ForReader(request)).reader();
   }
 
   /** Writes one event, and returns its offset. */

@@ -4,9 +4,12 @@ import static io.tidemark.internal.entityjournal.ReaderModel.MAX_WAIT_MS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
-import io.tidemark.internal.entityjournal.JournalCommand.SetReaderStatus;
+import io.tidemark.internal.readers.ReaderRequest.Register;
+import io.tidemark.internal.readers.ReaderRequest.ReportFailure;
+import io.tidemark.internal.readers.ReaderRequest.SetStatus;
+import io.tidemark.internal.readers.ReaderRequest.SkipEvent;
 import io.tidemark.internal.readers.Registration;
+import io.tidemark.internal.readers.Registration.FailedEvent;
 import io.tidemark.internal.readers.Registration.Status;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -19,7 +22,7 @@ class ReaderRegistrationTest {
   private final ReaderModel partition = new ReaderModel();
 
   private void register(IndexKey selection) {
-    partition.run(new RegisterReader(selection.readerId(NAME), /* isNewInstance= */ true, 0));
+    partition.run(new Register(selection.readerId(NAME), /* isNewInstance= */ true, 0));
   }
 
   private static IndexKey tag(String tag) {
@@ -45,8 +48,8 @@ class ReaderRegistrationTest {
   @Test
   void a_retired_name_cannot_register_with_a_new_tag() {
     register(tag("a"));
-    partition.run(new SetReaderStatus(NAME, Status.RETIRED));
-    partition.run(new SetReaderStatus(NAME, Status.ACTIVE));
+    partition.run(new SetStatus(NAME, Status.RETIRED));
+    partition.run(new SetStatus(NAME, Status.ACTIVE));
 
     assertThatThrownBy(() -> register(tag("b"))).hasMessageContaining("retired");
   }
@@ -55,10 +58,9 @@ class ReaderRegistrationTest {
   void a_projection_with_offsets_of_its_own_kind_stays_untracked_when_another_instance_starts() {
     register(CARTS);
     partition.run(
-        new RegisterReader(
-            CARTS.readerId(NAME), /* isNewInstance= */ false, Registration.UNTRACKED));
+        new Register(CARTS.readerId(NAME), /* isNewInstance= */ false, Registration.UNTRACKED));
 
-    partition.run(new RegisterReader(CARTS.readerId(NAME), /* isNewInstance= */ false, 0));
+    partition.run(new Register(CARTS.readerId(NAME), /* isNewInstance= */ false, 0));
     partition.write("Cart|1");
     partition.delete("Cart|1");
 
@@ -121,15 +123,33 @@ class ReaderRegistrationTest {
   }
 
   @Test
+  void only_the_last_failing_event_can_be_skipped_and_skips_last_until_the_limit_passes_them() {
+    register(CARTS);
+    long offset = partition.write("Cart|1");
+    partition.run(new ReportFailure(NAME, "recovered", offset));
+    partition.run(new ReportFailure(NAME, "first", offset));
+    partition.run(new SkipEvent(NAME, "first"));
+    partition.run(new ReportFailure(NAME, "second", offset));
+    partition.restart(/* fromCheckpoint= */ true);
+
+    assertThat(partition.run(new SkipEvent(NAME, "recovered")).orElseThrow().failures())
+        .containsExactly(
+            new FailedEvent("first", offset, /* isSkipped= */ true),
+            new FailedEvent("second", offset, /* isSkipped= */ false));
+
+    partition.run(new Register(CARTS.readerId(NAME), /* isNewInstance= */ false, offset + 1));
+    assertThat(partition.run(new SkipEvent(NAME, "second")).orElseThrow().failures()).isEmpty();
+  }
+
+  @Test
   @Tag("long")
   void retired_registrations_make_room_for_new_readers_only_up_to_a_limit() {
     for (int name = 0; name < 20; name++) {
       for (int tag = 0; tag < 500; tag++) {
         partition.run(
-            new RegisterReader(
-                tag("t" + tag).readerId(NAME + name), /* isNewInstance= */ false, 0));
+            new Register(tag("t" + tag).readerId(NAME + name), /* isNewInstance= */ false, 0));
       }
-      partition.run(new SetReaderStatus(NAME + name, Status.RETIRED));
+      partition.run(new SetStatus(NAME + name, Status.RETIRED));
     }
 
     assertThatThrownBy(() -> register(CARTS)).hasMessageContaining("10000 including the retired");

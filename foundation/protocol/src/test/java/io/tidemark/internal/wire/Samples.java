@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -116,6 +117,8 @@ final class Samples {
       return type.getEnumConstants()[1];
     } else if (type == List.class) {
       return List.of(value(argument(generic, 0), number));
+    } else if (type == Optional.class) {
+      return Optional.of(value(argument(generic, 0), number));
     } else if (type == Map.class) {
       return Map.of(value(argument(generic, 0), number), value(argument(generic, 1), number));
     }

@@ -17,7 +17,6 @@ import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.entities.internal.reader.SharedJournalReader.PurgeCheck;
 import io.tidemark.internal.entityjournal.IndexKey;
-import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScanPage;
@@ -69,12 +68,8 @@ public final class JournalOutboxLog<E, M> implements OutboxLog<M> {
   }
 
   @Override
-  public CompletionStage<Long> setCompactionLimit(int partition, long offset) {
-    var command = new JournalCommand.RegisterReader(readerId, /* isNewInstance= */ false, offset);
-    return partitions
-        .journal()
-        .runCommand(partition, command)
-        .thenApply(JournalCommand.Result::compactionLimit);
+  public ReaderId readerId() {
+    return readerId;
   }
 
   @Override

@@ -9,9 +9,10 @@ import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.machines.internal.OutboxClient;
 import io.tidemark.machines.internal.StartedMachineType;
-import io.tidemark.machines.internal.core.OutboxRequest;
+import io.tidemark.machines.internal.core.OutboxCalls;
 import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.Payload;
 import java.nio.ByteBuffer;
@@ -58,8 +59,8 @@ public final class MachineOutboxLog<M> implements OutboxLog<M> {
   }
 
   @Override
-  public CompletionStage<Long> setCompactionLimit(int partition, long offset) {
-    return partitions.setCompactionLimit(partition, offset);
+  public ReaderId readerId() {
+    return OutboxCalls.readerId(partitions.outboxName());
   }
 
   @Override
@@ -94,7 +95,7 @@ public final class MachineOutboxLog<M> implements OutboxLog<M> {
   /** Returns the records from an offset on, and fails if the outbox is retired or has expired. */
   private Source<ConsumerRecord<ByteBuffer, ByteBuffer>, NotUsed> readWhileActive(
       PartitionReader reader, long startOffset) {
-    ByteBuffer registrationKey = OutboxRequest.registrationKey(partitions.outboxName());
+    ByteBuffer registrationKey = OutboxCalls.registrationKey(readerId());
     AtomicLong nextOffset = new AtomicLong(startOffset);
     return reader
         .source(startOffset)

@@ -3,6 +3,8 @@ package io.tidemark.entities.internal.outbox;
 import akka.NotUsed;
 import akka.stream.javadsl.Source;
 import io.tidemark.cluster.internal.hosting.OutboxPartitions;
+import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.ReaderRequest.Register;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -38,6 +40,8 @@ public interface OutboxLog<M> {
 
   OutboxPartitions partitions();
 
+  ReaderId readerId();
+
   /**
    * Returns the endless stream of a partition's entries after those that are already published. It
    * fails instead of skipping events if the outbox has expired. Materialize it only once.
@@ -50,7 +54,11 @@ public interface OutboxLog<M> {
    * Registers the outbox, raises the offset from which compaction must keep its events, and returns
    * the resulting limit. The stage fails if the outbox is retired or has expired.
    */
-  CompletionStage<Long> setCompactionLimit(int partition, long offset);
+  default CompletionStage<Long> setCompactionLimit(int partition, long offset) {
+    return partitions()
+        .updateReader(partition, new Register(readerId(), /* isNewInstance= */ false, offset))
+        .thenApply(registered -> registered.orElseThrow().limit());
+  }
 
   /**
    * Returns the offset of the last record of an entity or state machine, ignoring internal records

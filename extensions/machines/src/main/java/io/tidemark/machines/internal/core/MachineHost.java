@@ -134,7 +134,7 @@ public final class MachineHost<S> implements ReplicatedState {
       parts.keys.apply(record);
     } else if (kind == MonotonicClusterTime.KIND) {
       parts.clusterTime.apply(record);
-    } else if (kind != OutboxRequest.RECORD_KIND) {
+    } else if (kind != OutboxCalls.RECORD_KIND) {
       throw NewerFormatException.unknownKind("record of a state machine", kind);
     }
   }

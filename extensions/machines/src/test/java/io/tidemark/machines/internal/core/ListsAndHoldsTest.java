@@ -10,18 +10,20 @@ import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.readers.ReaderRequest;
+import io.tidemark.internal.readers.ReaderRequest.Register;
+import io.tidemark.internal.readers.ReaderRequest.ReportFailure;
+import io.tidemark.internal.readers.ReaderRequest.SetStatus;
+import io.tidemark.internal.readers.ReaderRequest.SkipEvent;
 import io.tidemark.internal.readers.Registration;
+import io.tidemark.internal.readers.Registration.FailedEvent;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineType;
-import io.tidemark.machines.internal.core.OutboxRequest.FindResumeOffset;
-import io.tidemark.machines.internal.core.OutboxRequest.ReportFailure;
-import io.tidemark.machines.internal.core.OutboxRequest.SetLimit;
-import io.tidemark.machines.internal.core.OutboxRequest.SetStatus;
-import io.tidemark.machines.internal.core.OutboxRequest.SkipEvent;
 import io.tidemark.machines.internal.core.lists.ListPage;
 import io.tidemark.machines.internal.core.lists.ListRecord;
+import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.MachineReply;
 import java.nio.ByteBuffer;
@@ -234,34 +236,44 @@ class ListsAndHoldsTest {
     assertListed("m2", "m4", "m6");
   }
 
-  private long outbox(OutboxRequest request) {
-    MachineReply reply = partition.run(request.toMachineCall("o"));
+  private FieldReader outbox(MachineCall call) {
+    MachineReply reply = partition.run(call);
     partition.commit();
-    return new FieldReader(reply.value().bytes()).readVarlong();
+    return new FieldReader(reply.value().bytes());
+  }
+
+  private Registration outbox(ReaderRequest request) {
+    return outbox(OutboxCalls.updateReader("o", request)).readList(Registration::read).get(0);
+  }
+
+  private static Register limit(long offset) {
+    return new Register(OutboxCalls.readerId("o"), /* isNewInstance= */ false, offset);
+  }
+
+  private long resumeOffset(long committedOffset, int leaderEpoch) {
+    return outbox(OutboxCalls.findResumeOffset("o", committedOffset, leaderEpoch)).readVarlong();
   }
 
   @Test
   void the_compaction_limit_and_the_skipped_event_of_an_outbox_survive_a_leader_change() {
     startWithMachines(PLAIN, 1, 2, 3);
-    outbox(new SetLimit(2));
-    assertEquals(0, outbox(new SkipEvent("e")));
-    assertEquals(0, outbox(new ReportFailure(2, "e")));
-    assertEquals(1, outbox(new SkipEvent("e")));
+    outbox(limit(2));
+    outbox(new ReportFailure("outbox/o", "e", 2));
+    outbox(new SkipEvent("outbox/o", "e"));
 
     startWithMachines(PLAIN);
 
-    assertEquals(2, outbox(new SetLimit(0)));
+    assertEquals(2, outbox(limit(0)).limit());
+    assertEquals(
+        List.of(new FailedEvent("e", 2, /* isSkipped= */ true)), outbox(limit(0)).failures());
     // Nothing has to wait for the outbox until a record supersedes events.
     assertEquals(9, partition.host.compactionLimit(9));
     partition.host.apply(new Record(7, 0, MachineRecords.key("gone"), null, List.of()), null);
     assertEquals(7, partition.host.compactionLimit(9));
-    assertEquals(1, outbox(new ReportFailure(2, "e")));
-    assertEquals(0, outbox(new ReportFailure(3, "e")));
-    partition.run(new SetStatus(Registration.Status.RETIRED).toMachineCall("o"));
-    partition.commit();
+    outbox(new SetStatus("outbox/o", Registration.Status.RETIRED));
     assertEquals(9, partition.host.compactionLimit(9));
     assertEquals(
-        ErrorCode.INVALID_CONFIG, partition.run(new SetLimit(0).toMachineCall("o")).error());
+        ErrorCode.INVALID_CONFIG, partition.run(OutboxCalls.updateReader("o", limit(0))).error());
   }
 
   @Test
@@ -270,11 +282,11 @@ class ListsAndHoldsTest {
     startWithMachines(PLAIN, 1, 2, 3, 4, 5, 6);
     partition.host.recordLeaderEpoch(1, 0);
     partition.host.recordLeaderEpoch(3, 4);
-    outbox(new SetLimit(2));
+    outbox(limit(2));
 
-    assertEquals(3, outbox(new FindResumeOffset(3, 1)));
-    assertEquals(6, outbox(new FindResumeOffset(6, 3)));
-    assertEquals(4, outbox(new FindResumeOffset(99, 2)));
-    assertEquals(2, outbox(new FindResumeOffset(0, -1)));
+    assertEquals(3, resumeOffset(3, 1));
+    assertEquals(6, resumeOffset(6, 3));
+    assertEquals(4, resumeOffset(99, 2));
+    assertEquals(2, resumeOffset(0, -1));
   }
 }

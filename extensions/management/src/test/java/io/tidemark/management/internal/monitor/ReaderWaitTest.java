@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.IndexKey;
-import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.SerializedPayload;
@@ -15,6 +14,7 @@ import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -42,7 +42,7 @@ class ReaderWaitTest {
     ReaderId reader = IndexKey.type(StreamId.Kind.EVENTS, "Cart").readerId("outbox/forgotten");
 
     journal
-        .runCommand(0, new RegisterReader(reader, /* isNewInstance= */ false, 0))
+        .updateReader(0, new Register(reader, /* isNewInstance= */ false, 0))
         .thenCompose(
             done ->
                 events.append("Cart|1", 0, List.of(events.encodeWrite("Cart|1", List.of(event)))))

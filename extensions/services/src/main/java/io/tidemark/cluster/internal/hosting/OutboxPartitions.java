@@ -1,8 +1,17 @@
 package io.tidemark.cluster.internal.hosting;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.ReaderRequest;
+import io.tidemark.internal.readers.ReaderRequest.ReportFailure;
+import io.tidemark.internal.readers.ReaderRequest.SkipEvent;
 import io.tidemark.internal.readers.Registration;
+import io.tidemark.internal.readers.Registration.FailedEvent;
+import java.util.List;
+import java.util.Optional;
+import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 
 /**
@@ -31,8 +40,11 @@ public interface OutboxPartitions {
 
   int partitionCount();
 
-  /** Retires or resumes the outbox in a partition, and returns whether it is registered there. */
-  CompletionStage<Boolean> setStatus(int partition, Registration.Status status);
+  /** Returns the partition with the events of an entity or a state machine. */
+  int partitionOf(String id);
+
+  /** Changes the outbox's registration, and returns the result unless the outbox is unknown. */
+  CompletionStage<Optional<Registration>> updateReader(int partition, ReaderRequest request);
 
   /**
    * Stores that the outbox is stuck at an event, and returns whether an operator has skipped it.
@@ -40,10 +52,27 @@ public interface OutboxPartitions {
    * @param id the entity's persistence ID, or the state machine's ID
    * @param offset the offset of the record that contains the event
    */
-  CompletionStage<Boolean> reportFailure(String id, long sequenceNr, long offset);
+  default CompletionStage<Boolean> reportFailure(String id, long sequenceNr, long offset) {
+    String hash = hashOf(id, sequenceNr);
+    var skipped = new FailedEvent(hash, offset, /* isSkipped= */ true);
+    return updateReader(partitionOf(id), new ReportFailure(reader(), hash, offset))
+        .thenApply(outbox -> failuresOf(outbox).contains(skipped));
+  }
 
   /** Skips an event if the outbox is stuck at it, and returns whether that was the case. */
-  CompletionStage<Boolean> skipEvent(String id, long sequenceNr);
+  default CompletionStage<Boolean> skipEvent(String id, long sequenceNr) {
+    String hash = hashOf(id, sequenceNr);
+    return updateReader(partitionOf(id), new SkipEvent(reader(), hash))
+        .thenApply(outbox -> failuresOf(outbox).stream().anyMatch(it -> it.hash().equals(hash)));
+  }
+
+  private static List<FailedEvent> failuresOf(Optional<Registration> outbox) {
+    return outbox.map(Registration::failures).orElse(List.of());
+  }
+
+  private static String hashOf(String id, long sequenceNr) {
+    return UUID.nameUUIDFromBytes((sequenceNr + "/" + id).getBytes(UTF_8)).toString();
+  }
 
   /** Returns the error message for an event that {@link #skipEvent} has not skipped. */
   default String explainNotSkipped(String id, long sequenceNr) {

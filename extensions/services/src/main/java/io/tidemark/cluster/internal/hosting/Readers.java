@@ -7,14 +7,15 @@ import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.ReaderRequest;
 import io.tidemark.internal.readers.Registration.Status;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -52,10 +53,11 @@ public record Readers(Node node) {
 
   /** Retires or resumes an outbox. Retiring it also deletes its consumer group. */
   public CompletionStage<Boolean> setOutboxStatus(OutboxPartitions outbox, Status status) {
+    var request = new ReaderRequest.SetStatus(outbox.reader(), status);
     CompletionStage<Boolean> registered =
         anyOf(
             IntStream.range(0, outbox.partitionCount()).boxed().toList(),
-            partition -> outbox.setStatus(partition, status));
+            partition -> outbox.updateReader(partition, request).thenApply(Optional::isPresent));
     if (status != Status.RETIRED) {
       return registered;
     }
@@ -67,10 +69,10 @@ public record Readers(Node node) {
 
   private static CompletionStage<Boolean> setStatus(
       JournalPartitions journal, String reader, Status status) {
-    var command = new JournalCommand.SetReaderStatus(reader, status);
+    var request = new ReaderRequest.SetStatus(reader, status);
     return anyOf(
         IntStream.range(0, journal.journal().partitions()).boxed().toList(),
-        partition -> journal.runCommand(partition, command).thenApply(it -> it.accepted()));
+        partition -> journal.updateReader(partition, request).thenApply(Optional::isPresent));
   }
 
   private static <T> CompletionStage<Boolean> anyOf(

@@ -1,7 +1,5 @@
 package io.tidemark.internal.entityjournal.projection;
 
-import io.tidemark.internal.entityjournal.JournalCommand;
-import io.tidemark.internal.entityjournal.JournalCommand.RegisterReader;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.LogPosition;
@@ -13,6 +11,7 @@ import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.readers.ReaderId;
+import io.tidemark.internal.readers.ReaderRequest.Register;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -139,9 +138,8 @@ public record ProjectionBacklog(JournalPartitions journal) {
                 return CompletableFuture.completedFuture(knownLimit);
               }
               return journal
-                  .runCommand(
-                      partition, new RegisterReader(reader, /* isNewInstance= */ false, limit))
-                  .thenApply(JournalCommand.Result::compactionLimit);
+                  .updateReader(partition, new Register(reader, /* isNewInstance= */ false, limit))
+                  .thenApply(registered -> registered.orElseThrow().limit());
             });
   }
 

@@ -19,6 +19,7 @@ import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.EntityStream;
+import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.memory.MemoryAccount;
@@ -199,7 +200,7 @@ public final class JournalState implements ReplicatedState {
   public static @Nullable Registration registrationIn(List<Header> headers) {
     for (Header header : headers) {
       if (header.key().equals(REGISTRATION_HEADER) && header.value() != null) {
-        return Registration.decode(header.value().duplicate());
+        return Registration.read(new FieldReader(header.value().duplicate()));
       }
     }
     return null;
@@ -291,18 +292,11 @@ public final class JournalState implements ReplicatedState {
         return encodeReplyWithPosition(/* accepted= */ false, StreamHead.NONE);
       }
       return dispatchCommand(withDeadline.command());
-    } else if (command instanceof JournalCommand.RegisterReader request) {
-      String refusal = readers.refusalOf(request.reader());
-      if (refusal != null) {
-        return Result.encodeFailure(ErrorCode.INVALID_CONFIG, refusal);
-      }
-      long limit = readers.register(request.reader(), request.isNewInstance(), request.limit());
-      return Result.ofCompactionLimit(limit).encode();
-    } else if (command instanceof JournalCommand.RewindReader request) {
-      return new Result(readers.rewind(request.reader()), StreamHead.NONE).encode();
-    } else if (command instanceof JournalCommand.SetReaderStatus change) {
-      return new Result(readers.setStatus(change.name(), change.status()), StreamHead.NONE)
-          .encode();
+    } else if (command instanceof JournalCommand.ForReader change) {
+      String refusal = readers.refusalOf(change.request());
+      return refusal == null
+          ? Result.ofReader(readers.handle(change.request())).encode()
+          : Result.encodeFailure(ErrorCode.INVALID_CONFIG, refusal);
     } else if (command instanceof JournalCommand.SetClosed change) {
       return setClosed(change.closed());
     }
