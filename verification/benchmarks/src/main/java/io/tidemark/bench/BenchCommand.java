@@ -15,7 +15,6 @@ import io.tidemark.bench.topics.IdleClusterCommand;
 import io.tidemark.bench.topics.LatencyCommand;
 import io.tidemark.bench.topics.PartitionScaleCommand;
 import io.tidemark.bench.topics.ReadBacklogCommand;
-import io.tidemark.bench.topics.RemotingCommand;
 import io.tidemark.bench.topics.ThroughputCommand;
 import io.tidemark.bench.topics.TransactionsCommand;
 import io.tidemark.internal.cli.Subcommand;
@@ -57,7 +56,6 @@ import picocli.CommandLine.Command;
       FeatureCostCommand.class,
       IdleClusterCommand.class,
       StartCommand.class,
-      RemotingCommand.class,
       BudgetCommand.class,
       PartitionScaleCommand.class
     })
