@@ -256,7 +256,6 @@ class ApplicationCodeTest {
     assertInstanceOf(OutOfMemoryError.class, failureOf(table).getCause().getCause());
   }
 
-  /** {@code bench limits --part maps} has the full size. */
   @Test
   void idle_replicated_maps_add_fewer_than_two_threads_each() throws Exception {
     await(machine.ask(new Run(Fault.NONE)));

@@ -29,7 +29,7 @@ public record MeasurementWindow(
   /** Warms up and then measures. The warmup begins with the first acknowledgement. */
   public static MeasurementWindow measure(
       BenchCluster cluster, AckRecorder tally, int warmup, int seconds) throws Exception {
-    awaitMoreThan(0, cluster, tally);
+    awaitFirstResult(cluster, tally);
     if (warmup > 0) {
       cluster.progress().printMessage("warming up for " + warmup + " s");
       cluster.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(warmup));
@@ -60,11 +60,11 @@ public record MeasurementWindow(
         used);
   }
 
-  /** Waits until more than {@code count} operations have been acknowledged, or one has failed. */
-  public static void awaitMoreThan(long count, BenchCluster cluster, AckRecorder tally)
+  /** Waits until an operation has been acknowledged or has failed. */
+  private static void awaitFirstResult(BenchCluster cluster, AckRecorder tally)
       throws InterruptedException {
     long until = System.nanoTime() + TIMEOUT_NANOS;
-    while (tally.acknowledged() <= count && tally.failed() == 0) {
+    while (tally.acknowledged() == 0 && tally.failed() == 0) {
       if (System.nanoTime() > until) {
         throw new IllegalStateException(
             "nothing was acknowledged within %s s"

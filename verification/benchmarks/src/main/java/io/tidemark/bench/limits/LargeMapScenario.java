@@ -3,24 +3,23 @@ package io.tidemark.bench.limits;
 import io.tidemark.machines.Machines;
 import io.tidemark.recipes.ReplicatedMap;
 import java.nio.ByteBuffer;
-import java.util.List;
 
 /**
  * Checks, for {@code bench limits}, that nodes with small heaps can hold one very large replicated
- * map or many small maps. It writes reproducible random values, and reads every value back.
+ * map. It writes reproducible random values, and reads every value back.
  */
 public final class LargeMapScenario implements LargeStateScenario {
   private static final int IN_FLIGHT = 128;
 
   private final RetryingRequestRunner calls;
-  private final List<ReplicatedMap<ByteBuffer>> maps;
+  private final ReplicatedMap<ByteBuffer> map;
   private final int values;
   private final int valueBytes;
 
   public LargeMapScenario(
-      Machines machines, RetryingRequestRunner calls, int maps, int values, int valueBytes) {
+      Machines machines, RetryingRequestRunner calls, int values, int valueBytes) {
     this.calls = calls;
-    this.maps = LargeStateMachinesExtension.maps(machines, maps);
+    this.map = LargeStateMachinesExtension.map(machines);
     this.values = values;
     this.valueBytes = valueBytes;
   }
@@ -31,7 +30,7 @@ public final class LargeMapScenario implements LargeStateScenario {
 
   @Override
   public void fill() throws InterruptedException {
-    calls.run("puts", values, IN_FLIGHT, i -> maps.get(i % maps.size()).put("key-" + i, value(i)));
+    calls.run("puts", values, IN_FLIGHT, i -> map.put("key-" + i, value(i)));
   }
 
   @Override
@@ -41,8 +40,7 @@ public final class LargeMapScenario implements LargeStateScenario {
         values,
         IN_FLIGHT,
         i ->
-            maps.get(i % maps.size())
-                .get("key-" + i)
+            map.get("key-" + i)
                 .thenAccept(
                     it ->
                         RetryingRequestRunner.require(

@@ -12,8 +12,6 @@ import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
 import io.tidemark.recipes.ReplicatedMap;
-import io.tidemark.serialization.Deserializer;
-import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
 import java.time.Instant;
 import java.util.List;
@@ -21,21 +19,17 @@ import java.util.stream.IntStream;
 
 /**
  * An Akka extension that starts, on each node, the state machines that the capacity test {@code
- * bench limits} fills: counters that can schedule timers, and a configurable number of replicated
- * maps.
+ * bench limits} fills: counters that can schedule timers, and a replicated map.
  */
 public final class LargeStateMachinesExtension extends AbstractExtensionId<Extension>
     implements ExtensionIdProvider {
-  /** The system property with the number of maps. */
-  public static final String MAPS = "bench.limits.maps";
-
   private static final int PARTITIONS = 3;
 
   /** Starts a timer that adds 1. */
-  public record AddAt(String timer, long epochMs, int bytes) implements Command<Long, Long> {}
+  public record AddAt(String timer, long epochMs) implements Command<Long, Long> {}
 
   /** The command of a timer. */
-  public record Ring(String padding) implements Command<Long, Long> {}
+  public record Ring() implements Command<Long, Long> {}
 
   /** A counter's first timer adds this, so that the machine has a state while it waits. */
   static final int HAS_TIMERS = 1 << 30;
@@ -48,10 +42,7 @@ public final class LargeStateMachinesExtension extends AbstractExtensionId<Exten
                   (sum == 0
                           ? effect.persist(new BenchMachinesExtension.Added(HAS_TIMERS))
                           : effect.none())
-                      .startTimerAt(
-                          it.timer(),
-                          new Ring("x".repeat(it.bytes())),
-                          Instant.ofEpochMilli(it.epochMs()))
+                      .startTimerAt(it.timer(), new Ring(), Instant.ofEpochMilli(it.epochMs()))
                       .thenReply(after -> after))
           .onCommand(
               Ring.class,
@@ -68,17 +59,8 @@ public final class LargeStateMachinesExtension extends AbstractExtensionId<Exten
     return calls / counters + (counter < calls % counters ? 1 : 0);
   }
 
-  static List<ReplicatedMap<ByteBuffer>> maps(Machines machines, int count) {
-    return IntStream.range(0, count)
-        .mapToObj(
-            it ->
-                ReplicatedMap.of(
-                    machines,
-                    "tenant-" + it,
-                    PARTITIONS,
-                    Serializer.byteBuffer(),
-                    Deserializer.byteBuffer()))
-        .toList();
+  static ReplicatedMap<ByteBuffer> map(Machines machines) {
+    return BenchMachinesExtension.map(machines, PARTITIONS);
   }
 
   @Override
@@ -90,7 +72,7 @@ public final class LargeStateMachinesExtension extends AbstractExtensionId<Exten
   public Extension createExtension(ExtendedActorSystem classic) {
     Machines machines = Machines.get(Adapter.toTyped(classic));
     machines.init(COUNTERS);
-    maps(machines, Integer.getInteger(MAPS));
+    map(machines);
     return new Extension() {};
   }
 }

@@ -5,7 +5,6 @@ import io.tidemark.bench.harness.BenchmarkRunner;
 import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.JvmCounters;
 import io.tidemark.bench.harness.RunResults;
-import io.tidemark.bench.machines.WalletsExtension;
 import io.tidemark.machines.Machines;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -26,9 +25,7 @@ import picocli.CommandLine.Option;
     description = {
       "Fills nodes that have heaps of 512 MiB and the default settings, and checks their answers."
           + " Then it kills all nodes, starts them, and checks again.",
-      "It fails when an answer is wrong, a node exits, or many maps take over 20 threads"
-          + " more than one.",
-      "The part 'messages' fails if the heap or the compacted log keeps growing.",
+      "It fails when an answer is wrong or a node exits.",
       "The part 'journal' instead gives the nodes heaps of 1 GiB, a million entities in a journal of"
           + " 8 GiB, and a map of a million keys. Under load and with a cold page cache, it kills a"
           + " node, restarts all nodes, and replaces a disk. It fails if a write is lost or a recovery"
@@ -36,22 +33,8 @@ import picocli.CommandLine.Option;
     })
 public final class LimitsCommand implements Callable<Integer> {
   private static final Map<String, Integer> FULL_SIZES =
-      Map.of(
-          "journal",
-          1_000_000,
-          "keys",
-          10_000_000,
-          "timers",
-          1_000_000,
-          "map",
-          2_048,
-          "maps",
-          200,
-          "messages",
-          10_000_000);
-  private static final int MAX_MORE_THREADS = 20;
+      Map.of("journal", 1_000_000, "keys", 10_000_000, "timers", 1_000_000, "map", 2_048);
   private static final int VALUES_PER_MIB = 32;
-  private static final int VALUES_PER_MAP = 20;
 
   /** Three replicas, with an event in Base64, and room for the cleaner. */
   private static final double DISK_BYTES_PER_MIB = 8 << 20;
@@ -62,14 +45,14 @@ public final class LimitsCommand implements Callable<Integer> {
       names = "--part",
       required = true,
       paramLabel = "PART",
-      description = "keys (idempotency keys), timers, map, maps, messages or journal.")
+      description = "keys (idempotency keys), timers, map or journal.")
   private String part;
 
   @Option(
       names = "--size",
       paramLabel = "N",
       description =
-          "Default: 10,000,000 keys or messages; 1,000,000 timers; a map of 2,048 MiB; 200 maps;"
+          "Default: 10,000,000 keys; 1,000,000 timers; a map of 2,048 MiB;"
               + " a journal of 1,000,000 entities.")
   private Integer size;
 
@@ -81,33 +64,15 @@ public final class LimitsCommand implements Callable<Integer> {
               + " more for each 10,000 timers).")
   private Integer dueSeconds;
 
-  @Option(
-      names = "--machines",
-      paramLabel = "N",
-      description = "Number of state machines that share the timers (default: 10,000).")
-  private int timerMachines = 10_000;
-
-  @Option(
-      names = "--bytes",
-      paramLabel = "N",
-      description = "Additional bytes in each timer's command (default: 0).")
-  private int timerBytes;
-
-  /** The maps that a node runs from its next start on. */
-  private int maps = 1;
-
   @Override
   public Integer call() throws Exception {
     cluster.check();
     cluster.require(
-        FULL_SIZES.containsKey(part),
-        "--part " + part + "; allowed: keys, timers, map, maps, messages, journal");
+        FULL_SIZES.containsKey(part), "--part " + part + "; allowed: keys, timers, map, journal");
     size = size == null ? FULL_SIZES.get(part) : size;
     cluster.require("--size", size, 1, 100 * FULL_SIZES.get(part));
     dueSeconds = dueSeconds == null ? 30 + size / 10_000 : dueSeconds;
     cluster.require("--due", dueSeconds, 1, 86_400);
-    cluster.require("--machines", timerMachines, 1, 10_000_000);
-    cluster.require("--bytes", timerBytes, 0, 500_000);
     if (part.equals("map")) {
       cluster.requireSpace("--size " + size, size * DISK_BYTES_PER_MIB);
     }
@@ -137,9 +102,7 @@ public final class LimitsCommand implements Callable<Integer> {
         // A full collection may otherwise leave 5 % of the old generation as garbage.
         "-XX:MarkSweepDeadRatio=0",
         "-XX:+ExitOnOutOfMemoryError",
-        "-Dakka.extensions.0=" + LargeStateMachinesExtension.class.getName(),
-        "-Dakka.extensions.1=" + WalletsExtension.class.getName(),
-        "-D" + LargeStateMachinesExtension.MAPS + "=" + maps);
+        "-Dakka.extensions.0=" + LargeStateMachinesExtension.class.getName());
   }
 
   private RunResults measure(BenchCluster bench) throws Exception {
@@ -149,49 +112,31 @@ public final class LimitsCommand implements Callable<Integer> {
     RunResults figures = new RunResults();
     long start = System.nanoTime();
     // Pools start their threads on demand, so the first count follows some calls.
-    LargeStateScenario warmUp = new LargeMapScenario(machines, calls, 1, 1_000, Long.BYTES);
+    LargeStateScenario warmUp = new LargeMapScenario(machines, calls, 1_000, Long.BYTES);
     warmUp.fill();
     warmUp.check();
-    long threadsBefore = note(bench, "empty", start, figures);
-    if (part.equals("maps")) {
-      maps = size;
-      restart(bench);
-    }
+    note(bench, "empty", start, figures);
 
     start = System.nanoTime();
-    LargeStateScenario state = create(bench, machines, calls, figures);
+    LargeStateScenario state = create(machines, calls);
     state.fill();
     state.check();
-    long threads = note(bench, "filled", start, figures);
+    note(bench, "filled", start, figures);
 
     start = System.nanoTime();
     restart(bench);
     state.check();
-    long more = Math.max(threads, note(bench, "restarted", start, figures)) - threadsBefore;
+    note(bench, "restarted", start, figures);
     state.finish();
-    maps = 1;
-    return figures
-        .add("repeated", "requests that failed and were retried", calls.repeated(), 0)
-        .faultIf(
-            part.equals("maps") && more > MAX_MORE_THREADS,
-            "%s maps take %s more threads; allowed: %s".formatted(size, more, MAX_MORE_THREADS));
+    return figures.add("repeated", "requests that failed and were retried", calls.repeated(), 0);
   }
 
-  private LargeStateScenario create(
-      BenchCluster bench, Machines machines, RetryingRequestRunner calls, RunResults figures) {
+  private LargeStateScenario create(Machines machines, RetryingRequestRunner calls) {
     return switch (part) {
       case "keys" -> new ManyIdempotencyKeysScenario(machines, calls, size);
-      case "timers" ->
-          new ManyTimersScenario(
-              machines,
-              calls,
-              new ManyTimersScenario.Size(size, timerMachines, timerBytes),
-              dueSeconds);
+      case "timers" -> new ManyTimersScenario(machines, calls, size, dueSeconds);
       case "map" ->
-          new LargeMapScenario(
-              machines, calls, 1, size * VALUES_PER_MIB, (1 << 20) / VALUES_PER_MIB);
-      case "maps" -> new LargeMapScenario(machines, calls, size, size * VALUES_PER_MAP, 100);
-      case "messages" -> new ManyMessagesScenario(bench, figures, size);
+          new LargeMapScenario(machines, calls, size * VALUES_PER_MIB, (1 << 20) / VALUES_PER_MIB);
       default -> throw new IllegalArgumentException("unknown part " + part);
     };
   }
@@ -202,8 +147,8 @@ public final class LimitsCommand implements Callable<Integer> {
     bench.processes().awaitNodes();
   }
 
-  /** Reports the highest heap, thread and disk usage of any node, and returns the thread count. */
-  private static long note(BenchCluster bench, String phase, long start, RunResults figures)
+  /** Reports the highest heap, thread and disk usage of any node. */
+  private static void note(BenchCluster bench, String phase, long start, RunResults figures)
       throws Exception {
     double seconds = (System.nanoTime() - start) / 1e9;
     long heap = 0;
@@ -230,6 +175,5 @@ public final class LimitsCommand implements Callable<Integer> {
         .add(phase + "HeapMiB", phase + ": most heap of a node, MiB", heap, 0)
         .add(phase + "Threads", phase + ": most threads of a node", threads, 0)
         .add(phase + "DiskMiB", phase + ": most disk space of a node, MiB", disk, 0);
-    return threads;
   }
 }

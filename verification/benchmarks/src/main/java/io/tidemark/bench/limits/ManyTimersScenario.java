@@ -13,30 +13,23 @@ import java.util.concurrent.atomic.AtomicLong;
  * and not early.
  */
 public final class ManyTimersScenario implements LargeStateScenario {
-  /**
-   * @param bytes of each timer's command
-   */
-  public record Size(int timers, int machines, int bytes) {}
-
+  private static final int MACHINES = 10_000;
   private static final long POLL_MS = 2_000;
 
   private final RetryingRequestRunner calls;
   private final List<MachineRef<Long>> counters;
   private final int timers;
-  private final int bytes;
   private final MachineRef<Long> bystander;
   private final long dueMs;
   private boolean isRestarted;
 
   public ManyTimersScenario(
-      Machines machines, RetryingRequestRunner calls, Size size, int dueSeconds) {
+      Machines machines, RetryingRequestRunner calls, int timers, int dueSeconds) {
     this.calls = calls;
-    List<MachineRef<Long>> all =
-        LargeStateMachinesExtension.counters(machines, size.machines() + 1);
-    this.counters = all.subList(0, size.machines());
-    this.bystander = all.get(size.machines());
-    this.timers = size.timers();
-    this.bytes = size.bytes();
+    List<MachineRef<Long>> all = LargeStateMachinesExtension.counters(machines, MACHINES + 1);
+    this.counters = all.subList(0, MACHINES);
+    this.bystander = all.get(MACHINES);
+    this.timers = timers;
     this.dueMs = System.currentTimeMillis() + 1_000L * dueSeconds;
   }
 
@@ -49,7 +42,7 @@ public final class ManyTimersScenario implements LargeStateScenario {
         i ->
             counters
                 .get(i % counters.size())
-                .ask(new LargeStateMachinesExtension.AddAt("timer-" + i, dueMs, bytes)));
+                .ask(new LargeStateMachinesExtension.AddAt("timer-" + i, dueMs)));
   }
 
   @Override

@@ -3,8 +3,8 @@
  * of data and recover it after failures. Start with {@code LimitsCommand}.
  *
  * <p>Each {@code LargeStateScenario} fills state machines with one kind of data: map entries,
- * timers, idempotency keys or messages. {@code LargeJournalScenario} tests the replicated journal
- * for entities. The classes whose names end in {@code Extension} run inside the nodes, and start
- * the state machines and entities there.
+ * timers or idempotency keys. {@code LargeJournalScenario} tests the replicated journal for
+ * entities. The classes whose names end in {@code Extension} run inside the nodes, and start the
+ * state machines and entities there.
  */
 package io.tidemark.bench.limits;

@@ -22,30 +22,18 @@ import java.util.stream.IntStream;
  * Generates messages between state machines, and checks that each is applied exactly once and in
  * order. Each simulated client has two wallet state machines (see {@link WalletsExtension}), and
  * repeatedly tells one to send a numbered coin to the other. Because delivery is asynchronous, a
- * transfer counts as complete only when a query shows that the coin has arrived.
+ * transfer counts as complete only when a query shows that the payer has its receipt, which needs
+ * the coin's arrival, the result of that message, and the result of an external call.
  */
 public final class WalletTransferLoad {
   private static final long STOP_MILLIS = 120_000;
   private static final Executor LATER =
       CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS, Runnable::run);
 
-  public enum Mode {
-    /** A caller awaits only each 32nd arrival, so that its queries cost little. */
-    RATE(32),
-    /** A caller awaits each arrival, the message's result, and that of an external call. */
-    RECEIPTS(1);
-
-    private final int series;
-
-    Mode(int series) {
-      this.series = series;
-    }
-  }
-
   /** Is told of each transfer that has arrived. Any thread calls it. */
   public interface Observer {
     /**
-     * @param startedAt by {@link System#nanoTime}, of the first transfer of its series
+     * @param startedAt by {@link System#nanoTime}, when the transfer began
      */
     void arrived(int caller, long startedAt);
   }
@@ -57,7 +45,6 @@ public final class WalletTransferLoad {
   }
 
   private final MachineSet<?, Wallet> wallets;
-  private final Mode mode;
   private final Observer observer;
   private final Consumer<String> failures;
   private final List<Caller> callers;
@@ -67,23 +54,17 @@ public final class WalletTransferLoad {
    * @param failures gets the reason of each failed call, which is then repeated
    */
   public WalletTransferLoad(
-      ProcessCluster cluster, Mode mode, int count, Observer observer, Consumer<String> failures) {
+      ProcessCluster cluster, int count, Observer observer, Consumer<String> failures) {
     this.wallets =
         Machines.connect(cluster.system(), cluster.nodes().clientAddresses())
             .init(WalletsExtension.TYPE);
-    this.mode = mode;
     this.observer = observer;
     this.failures = failures;
     this.callers = IntStream.range(0, count).mapToObj(Caller::new).toList();
   }
 
-  /** Starts the transfers, or resumes them after {@link #stopAndCheck}. */
   public void start() {
-    stopped = false;
-    for (Caller it : callers) {
-      it.ended = new CompletableFuture<>();
-      it.beginSeries();
-    }
+    callers.forEach(Caller::beginTransfer);
   }
 
   /** Makes one coin get lost, and one arrive twice. */
@@ -102,7 +83,7 @@ public final class WalletTransferLoad {
     Faults all = check(wallets.refFor("planted"), 0);
     for (Caller it : callers) {
       all = all.plus(check(it.payee, it.paid));
-      all = all.plus(check(it.payer, mode == Mode.RECEIPTS ? it.paid : 0));
+      all = all.plus(check(it.payer, it.paid));
     }
     return all;
   }
@@ -136,7 +117,7 @@ public final class WalletTransferLoad {
     private final int number;
     private final MachineRef<Wallet> payer = newWallet();
     private final MachineRef<Wallet> payee = newWallet();
-    private CompletableFuture<Void> ended;
+    private final CompletableFuture<Void> ended = new CompletableFuture<>();
     private long startedAt;
     private volatile long paid;
 
@@ -144,7 +125,7 @@ public final class WalletTransferLoad {
       this.number = number;
     }
 
-    void beginSeries() {
+    void beginTransfer() {
       startedAt = System.nanoTime();
       if (stopped) {
         ended.complete(null);
@@ -155,26 +136,22 @@ public final class WalletTransferLoad {
 
     private void pay(long coin) {
       retryUntilReply(
-          () -> payer.ask(new WalletsExtension.Pay(payee.id(), coin, mode == Mode.RECEIPTS)),
+          () -> payer.ask(new WalletsExtension.Pay(payee.id(), coin)),
           reply -> {
             paid = coin;
-            if (coin % mode.series == 0) {
-              LATER.execute(this::awaitArrival);
-            } else {
-              pay(coin + 1);
-            }
+            LATER.execute(this::awaitArrival);
           });
     }
 
     private void awaitArrival() {
       retryUntilReply(
-          () -> (mode == Mode.RECEIPTS ? payer : payee).ask(new WalletsExtension.Get()),
+          () -> payer.ask(new WalletsExtension.Get()),
           wallet -> {
             if (wallet.arrived() < paid) {
               LATER.execute(this::awaitArrival);
             } else {
-              IntStream.range(0, mode.series).forEach(it -> observer.arrived(number, startedAt));
-              beginSeries();
+              observer.arrived(number, startedAt);
+              beginTransfer();
             }
           });
     }

@@ -16,15 +16,16 @@ import io.tidemark.machines.Query;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * An Akka extension that starts the wallet state machines with which benchmarks test messages
+ * An Akka extension that starts the wallet state machines with which the chaos test checks messages
  * between state machines. A wallet sends consecutively numbered coins to another wallet. The
  * receiver counts gaps and repetitions in the numbers, which reveal lost and duplicated messages.
  */
 public final class WalletsExtension extends AbstractExtensionId<Extension>
     implements ExtensionIdProvider {
   /** Has no effect if it is repeated. */
-  record Pay(String to, long coin, boolean withReceipt) implements Command<Wallet, Long> {}
+  record Pay(String to, long coin) implements Command<Wallet, Long> {}
 
+  /** A credit without a receipt, with which the test plants a violation. */
   record Credit(long coin) implements Command<Wallet, Long> {}
 
   /** A credit whose reply makes the payer start an external call, and record that call's result. */
@@ -68,16 +69,15 @@ public final class WalletsExtension extends AbstractExtensionId<Extension>
           .onEvent(Paid.class, Wallet::afterPayment)
           .onEvent(Arrived.class, Wallet::afterArrival);
 
-  public static final String TOPIC = TYPE.topic();
-
   private static Effect<Event, Wallet, Long> pay(
       Wallet wallet, Pay it, Effects<Event, Wallet> effect) {
     if (it.coin() <= wallet.paid()) {
       return effect.reply(wallet.paid());
     }
-    Command<Wallet, Long> credit =
-        it.withReceipt() ? new CreditWithReceipt(it.coin()) : new Credit(it.coin());
-    return effect.persist(new Paid(it.coin())).send(TYPE, it.to(), credit).thenReply(Wallet::paid);
+    return effect
+        .persist(new Paid(it.coin()))
+        .send(TYPE, it.to(), new CreditWithReceipt(it.coin()))
+        .thenReply(Wallet::paid);
   }
 
   private static Effect<Event, Wallet, Long> credit(long coin, Effects<Event, Wallet> effect) {

@@ -28,12 +28,7 @@ final class TransferWorkload implements ChaosWorkload {
   @Override
   public void start(ProcessCluster cluster, OperationTimeline timeline) {
     transfers =
-        new WalletTransferLoad(
-            cluster,
-            WalletTransferLoad.Mode.RECEIPTS,
-            CLIENTS,
-            timeline::recordSuccess,
-            timeline::recordFailure);
+        new WalletTransferLoad(cluster, CLIENTS, timeline::recordSuccess, timeline::recordFailure);
     transfers.start();
   }
 
