@@ -16,7 +16,6 @@ import io.tidemark.chaos.workload.OperationTimeline;
 import io.tidemark.chaos.workload.ViolationKind;
 import io.tidemark.internal.cli.Subcommand;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -233,15 +232,7 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
         counters.heapBytes(),
         counters.threads(),
         counters.openFiles(),
-        sizeOf(bench.nodes().dataDirectoryOf(id).toFile()));
-  }
-
-  /** Returns the size of a file or folder. Files that the node deletes meanwhile count as empty. */
-  private static long sizeOf(File file) {
-    File[] children = file.listFiles();
-    return children == null
-        ? file.length()
-        : Stream.of(children).mapToLong(ChaosCommand::sizeOf).sum();
+        bench.diskBytesOf(id, ""));
   }
 
   private RunResults buildResults(ChaosRunLog log) {

@@ -9,11 +9,9 @@ import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.LeaderPlacement;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RunResults;
-import io.tidemark.bench.workload.InFlightLimit;
 import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.bench.workload.RecordCountCheck;
 import io.tidemark.bench.workload.RecordWriter;
-import io.tidemark.bench.workload.SendSchedule;
 import io.tidemark.internal.cli.local.TemporaryDirectories;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -83,15 +81,13 @@ public final class CatchUpCommand implements Callable<Integer> {
 
   private RunResults measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
-    AckRecorder tally = new AckRecorder(load.partitions());
-    fill(bench, tally);
+    AckRecorder tally = RecordWriter.backlog(bench, load, TOPIC, (int) Math.ceil(gib * 1_024));
     int controller = new LeaderPlacement(bench, TOPIC).arrange(it -> it).controllerId();
     int emptied = LeaderPlacement.other(controller);
 
-    InFlightLimit inFlight = load.inFlightLimit(1);
     double rate = WRITTEN_MB_PER_SECOND * MB / load.size();
     RecordWriter writer =
-        writer(bench, tally, inFlight, SendSchedule.atRate(inFlight, rate, System.nanoTime()));
+        RecordWriter.atRate(bench, load, TOPIC, tally, rate, RecordWriter.Key.NONE);
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
     tally.takeLatencies();
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
@@ -136,23 +132,5 @@ public final class CatchUpCommand implements Callable<Integer> {
       had = bench.countsOf(node, false).bytes();
     }
     return had;
-  }
-
-  private void fill(BenchCluster bench, AckRecorder tally) throws Exception {
-    long records = (long) (gib * GIB / load.size());
-    InFlightLimit inFlight = load.inFlightLimit(1);
-    RecordWriter writer = writer(bench, tally, inFlight, SendSchedule.closedLoop(inFlight));
-    while (tally.acknowledged() < records && tally.failed() == 0) {
-      bench.progress().show("filling", tally.acknowledged(), records);
-      bench.pauseUntil(System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(50));
-    }
-    await(writer.stop());
-  }
-
-  private RecordWriter writer(
-      BenchCluster bench, AckRecorder tally, InFlightLimit inFlight, SendSchedule pace)
-      throws Exception {
-    return new RecordWriter(
-        load.target(bench.client(), TOPIC), tally, inFlight, pace, RecordWriter.Key.NONE);
   }
 }

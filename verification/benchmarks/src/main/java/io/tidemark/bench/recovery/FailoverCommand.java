@@ -9,11 +9,9 @@ import io.tidemark.bench.harness.LeaderPlacement;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.bench.workload.AckedRecordTracker;
-import io.tidemark.bench.workload.InFlightLimit;
 import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.bench.workload.RecordCountCheck;
 import io.tidemark.bench.workload.RecordWriter;
-import io.tidemark.bench.workload.SendSchedule;
 import io.tidemark.client.TopicDescription;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -140,14 +138,8 @@ public final class FailoverCommand implements Callable<Integer> {
   private RunResults measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
     AckedRecordTracker tally = new AckedRecordTracker(load.partitions(), System.nanoTime());
-    InFlightLimit inFlight = load.inFlightLimit(1);
     RecordWriter writer =
-        new RecordWriter(
-            load.target(bench.client(), TOPIC),
-            tally,
-            inFlight,
-            SendSchedule.atRate(inFlight, rate, System.nanoTime()),
-            RecordWriter.Key.NUMBER);
+        RecordWriter.atRate(bench, load, TOPIC, tally, rate, RecordWriter.Key.NUMBER);
     bench.progress().printMessage("warming up for " + warmup + " s");
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(warmup));
     List<Kill> all = new ArrayList<>();

@@ -9,11 +9,9 @@ import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.DurationOptions;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RunResults;
-import io.tidemark.bench.workload.InFlightLimit;
 import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.bench.workload.RecordCountCheck;
 import io.tidemark.bench.workload.RecordWriter;
-import io.tidemark.bench.workload.SendSchedule;
 import io.tidemark.client.CompactionResult;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.internal.cli.local.ReplicaContentComparison;
@@ -105,15 +103,8 @@ public final class CompactionCommand implements Callable<Integer> {
   private RunResults measure(BenchCluster bench) throws Exception {
     TopicDescription topic = bench.createTopic(TOPIC, load.partitions(), "compact");
     AckRecorder tally = new AckRecorder(load.partitions());
-    InFlightLimit inFlight = load.inFlightLimit(1);
-    SendSchedule pace = SendSchedule.atRate(inFlight, rate, System.nanoTime());
     RecordWriter writer =
-        new RecordWriter(
-            load.target(bench.client(), TOPIC),
-            tally,
-            inFlight,
-            pace,
-            RecordWriter.Key.among(keys));
+        RecordWriter.atRate(bench, load, TOPIC, tally, rate, RecordWriter.Key.among(keys));
     RunResults figures = new RunResults();
     measureDisk(bench, topic, tally, figures);
     measurePasses(bench, tally, figures);

@@ -10,11 +10,9 @@ import io.tidemark.bench.harness.DurationOptions;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RepeatedMeasurement;
 import io.tidemark.bench.harness.RunResults;
-import io.tidemark.bench.workload.InFlightLimit;
 import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.bench.workload.RecordCountCheck;
 import io.tidemark.bench.workload.RecordWriter;
-import io.tidemark.bench.workload.SendSchedule;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -72,14 +70,8 @@ public final class LatencyCommand implements Callable<Integer> {
     String topic = "latency-" + ++topics;
     bench.createTopic(topic, load.partitions());
     AckRecorder tally = new AckRecorder(load.partitions());
-    InFlightLimit inFlight = load.inFlightLimit(1);
     RecordWriter writer =
-        new RecordWriter(
-            load.target(bench.client(), topic),
-            tally,
-            inFlight,
-            SendSchedule.atRate(inFlight, rate, System.nanoTime()),
-            RecordWriter.Key.NONE);
+        RecordWriter.atRate(bench, load, topic, tally, rate, RecordWriter.Key.NONE);
     MeasurementWindow window =
         MeasurementWindow.measure(bench, tally, time.warmup(), time.seconds());
     await(writer.stop());

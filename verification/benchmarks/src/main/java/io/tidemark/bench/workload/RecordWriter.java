@@ -76,6 +76,20 @@ public final class RecordWriter {
     thread.start();
   }
 
+  /** Starts a writer that sends records at a fixed rate, through a new producer. */
+  public static RecordWriter atRate(
+      BenchCluster bench,
+      LoadOptions load,
+      String topic,
+      AckRecorder tally,
+      double perSecond,
+      Key key) {
+    Target target = load.target(bench.client(), topic);
+    InFlightLimit inFlight = load.inFlightLimit(1);
+    SendSchedule pace = SendSchedule.atRate(inFlight, perSecond, System.nanoTime());
+    return new RecordWriter(target, tally, inFlight, pace, key);
+  }
+
   /** Writes at least so many MiB of values, as fast as the cluster takes them. */
   public static AckRecorder backlog(BenchCluster bench, LoadOptions load, String topic, int mib)
       throws Exception {

@@ -10,7 +10,6 @@ import io.tidemark.bench.harness.DurationOptions;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.bench.security.ClusterSecurity;
-import io.tidemark.bench.workload.InFlightLimit;
 import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.bench.workload.RecordCountCheck;
 import io.tidemark.bench.workload.RecordWriter;
@@ -115,14 +114,9 @@ public final class AttackCommand implements Callable<Integer> {
             createSandbox(bench));
     List<String> earlierLines = readLogLines(bench);
     AckRecorder acks = new AckRecorder(load.partitions());
-    InFlightLimit inFlight = load.inFlightLimit(1);
     RecordWriter writer =
-        new RecordWriter(
-            load.target(bench.client(), TargetCluster.FORBIDDEN),
-            acks,
-            inFlight,
-            SendSchedule.atRate(inFlight, RECORDS_PER_SECOND, System.nanoTime()),
-            RecordWriter.Key.NONE);
+        RecordWriter.atRate(
+            bench, load, TargetCluster.FORBIDDEN, acks, RECORDS_PER_SECOND, RecordWriter.Key.NONE);
     RunResults results = new RunResults();
     try (Attacker attacker = new Attacker(target, seed)) {
       bench.progress().printMessage("flooding node " + topic.controllerId() + " with seed " + seed);

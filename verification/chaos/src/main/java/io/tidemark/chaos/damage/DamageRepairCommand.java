@@ -10,10 +10,8 @@ import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.bench.workload.AckedRecordTracker;
-import io.tidemark.bench.workload.InFlightLimit;
 import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.bench.workload.RecordWriter;
-import io.tidemark.bench.workload.SendSchedule;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.internal.cli.local.ReplicaContentComparison;
@@ -101,14 +99,8 @@ public final class DamageRepairCommand implements Callable<Integer> {
     TopicDescription topic = bench.createTopic(TOPIC, load.partitions());
     AckedRecordTracker ackedRecords = new AckedRecordTracker(load.partitions(), System.nanoTime());
     List<CompletionStage<Done>> readers = startReaders(bench);
-    InFlightLimit inFlight = load.inFlightLimit(1);
     RecordWriter writer =
-        new RecordWriter(
-            load.target(bench.client(), TOPIC),
-            ackedRecords,
-            inFlight,
-            SendSchedule.atRate(inFlight, rate, System.nanoTime()),
-            RecordWriter.Key.NUMBER);
+        RecordWriter.atRate(bench, load, TOPIC, ackedRecords, rate, RecordWriter.Key.NUMBER);
     double[] repairTimesMs = corruptRepeatedly(bench, topic);
     await(writer.stop());
     RunResults results =
