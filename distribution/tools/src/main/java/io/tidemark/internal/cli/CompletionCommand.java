@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli;
 
-import io.tidemark.internal.cli.console.VersionProvider;
 import java.util.concurrent.Callable;
 import picocli.AutoComplete;
 import picocli.CommandLine;
@@ -13,8 +12,6 @@ import picocli.CommandLine.Model.CommandSpec;
  */
 @Command(
     name = "completion",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Prints a script that completes commands and options in Bash and Zsh.",
       "Use it with: source <(tidemark completion)"

@@ -28,8 +28,6 @@ import picocli.CommandLine.Command;
  */
 @Command(
     name = "tidemark",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description =
         "Tidemark embeds a replicated log, replicated state machines and a journal for"
             + " event-sourced entities in an Akka application. These commands run, inspect, back up"
@@ -91,6 +89,7 @@ public final class Main implements Runnable {
 
   static CommandLine commandLine() {
     CommandLine commandLine = new CommandLine(new Main());
+    addHelpAndVersionOptions(commandLine);
     ServiceLoader.load(Subcommand.class).forEach(commandLine::addSubcommand);
     // IDs and names may begin with @, which picocli would treat as a reference to an argument file.
     commandLine.setExpandAtFiles(false);
@@ -98,6 +97,17 @@ public final class Main implements Runnable {
     commandLine.setExecutionExceptionHandler(Main::handleFailure);
     CommandOverview.install(commandLine);
     return commandLine;
+  }
+
+  /** Gives a command and all its subcommands the options {@code --help} and {@code --version}. */
+  private static void addHelpAndVersionOptions(CommandLine command) {
+    if (!command.getCommandSpec().helpCommand()) {
+      command
+          .getCommandSpec()
+          .mixinStandardHelpOptions(true)
+          .versionProvider(new VersionProvider());
+      command.getSubcommands().values().forEach(Main::addHelpAndVersionOptions);
+    }
   }
 
   /** Prints an error about invalid arguments in one line, and returns the exit code. */

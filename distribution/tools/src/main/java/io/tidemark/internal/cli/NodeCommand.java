@@ -13,7 +13,6 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.cli.admin.BackupTaskClient;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.internal.storage.directory.DirectoryIdentity;
 import io.tidemark.internal.text.EscapingPrinter;
@@ -50,8 +49,6 @@ import picocli.CommandLine.ParameterException;
  */
 @Command(
     name = "node",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Runs one node in the foreground. It shuts down gracefully on SIGTERM: its leaderships are handed"
           + " over first.",

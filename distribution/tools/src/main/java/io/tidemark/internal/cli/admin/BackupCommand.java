@@ -1,7 +1,6 @@
 package io.tidemark.internal.cli.admin;
 
 import io.tidemark.common.Backup;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.protocol.controller.BackupCheck;
 import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
@@ -19,8 +18,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "backup",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Takes a backup now, and waits until all of it is in the store. The nodes need --backup.",
       "Every action except listing the cluster's own store needs a node with --http-allow-changes.",

@@ -3,7 +3,6 @@ package io.tidemark.internal.cli.admin;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.net.URLEncoder;
@@ -20,8 +19,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "history",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Prints the events and the durable state of an entity, as its serializers wrote them.",
       "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."

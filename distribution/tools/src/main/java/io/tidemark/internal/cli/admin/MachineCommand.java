@@ -5,7 +5,6 @@ import static io.tidemark.internal.cli.admin.DashboardApiClient.urlEncode;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.machines.internal.core.MachineTypeDescription;
 import io.tidemark.machines.internal.core.ParkedWorkPage;
@@ -30,8 +29,6 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "machine",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Shows a state machine's state, what it is waiting for, and its timeline. Without an ID, it lists the type's parked work.",
       "To retry, discard or send a command, the node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."

@@ -6,7 +6,6 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.ReplicaLogDrawing;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.management.internal.status.ClusterHistoryEvent;
 import io.tidemark.management.internal.status.PartitionReport;
@@ -29,8 +28,6 @@ import picocli.CommandLine.Command;
  */
 @Command(
     name = "partition",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Draws the logs of a partition's replicas, with their lag and recent events.",
       "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."

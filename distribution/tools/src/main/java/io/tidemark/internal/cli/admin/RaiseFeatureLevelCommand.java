@@ -2,7 +2,6 @@ package io.tidemark.internal.cli.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.net.SocketException;
@@ -20,8 +19,6 @@ import picocli.CommandLine.Command;
  */
 @Command(
     name = "raise-feature-level",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Raises the cluster's feature level after an upgrade, to the highest one that all nodes support."
           + " This cannot be undone: versions without that level no longer start.",

@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.admin;
 
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
@@ -15,8 +14,6 @@ import picocli.CommandLine.Command;
  */
 @Command(
     name = "reader",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Retires an outbox or a projection for good, or resumes one that has fallen too far behind, without the events that compaction has removed.",
       "The node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."

@@ -1,7 +1,6 @@
 package io.tidemark.internal.cli.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -15,8 +14,6 @@ import picocli.CommandLine.Command;
  */
 @Command(
     name = "release-lock",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Takes a lock from its holder, which takes up to 10 s.",
       "The node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."

@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.admin;
 
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.util.concurrent.Callable;
@@ -14,8 +13,6 @@ import picocli.CommandLine.Command;
  */
 @Command(
     name = "remove-machine-type",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Permanently deletes all state machines of a type that no node runs.",
       "The node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."

@@ -2,7 +2,6 @@ package io.tidemark.internal.cli.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidemark.common.Backup;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.time.OffsetDateTime;
@@ -28,8 +27,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "restore",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Fills an empty cluster of any size from a backup, or restores one topic under a new name."
           + " It never overwrites data. The node needs --http-allow-changes.",

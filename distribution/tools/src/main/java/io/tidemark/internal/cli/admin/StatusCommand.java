@@ -4,7 +4,6 @@ import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.ProgressBar;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.text.UntrustedText;
 import io.tidemark.management.internal.status.diagnosis.ClusterStatusReport;
 import java.io.IOException;
@@ -23,8 +22,6 @@ import picocli.CommandLine.Option;
  */
 @Command(
     name = "status",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Says whether a cluster is healthy, what is wrong, and what to do.",
       "If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD.",

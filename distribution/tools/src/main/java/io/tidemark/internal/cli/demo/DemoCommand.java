@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.demo;
 
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.cli.demo.DemoRun.Fault;
 import io.tidemark.internal.cli.local.AcksOption;
 import java.nio.file.Files;
@@ -24,8 +23,6 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "demo",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Starts nodes as processes on this host, writes every line of the files as a record, kills"
           + " the node that leads most partitions with SIGKILL when half is acknowledged, restarts"

@@ -3,7 +3,6 @@ package io.tidemark.internal.cli.log;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.internal.cli.console.ProgressBar;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.inspect.StorageInspection;
 import java.io.BufferedOutputStream;
 import java.io.FileDescriptor;
@@ -31,8 +30,6 @@ import picocli.CommandLine.Parameters;
  */
 @Command(
     name = "log",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Inspects storage directories, including copies and directories in use. It does not"
           + " change them.",
@@ -110,8 +107,6 @@ public final class LogCommand implements Runnable {
 
   @Command(
       name = "list",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class,
       description =
           "Lists persistence ids with their sequence numbers, offsets, leader epoch and size.")
   static final class ListLogs implements Callable<Integer> {
@@ -125,8 +120,6 @@ public final class LogCommand implements Runnable {
 
   @Command(
       name = "verify",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class,
       description =
           "Reads everything and checks every checksum, the order of entries and segments,"
               + " each log's checkpoint file ('marks'), the record batches and the snapshots.")
@@ -141,8 +134,6 @@ public final class LogCommand implements Runnable {
 
   @Command(
       name = "dump",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class,
       description = "Prints snapshots, entries, record batches and leader epochs.")
   static final class DumpLogs implements Callable<Integer> {
     @Mixin private Selection selection;

@@ -1,6 +1,5 @@
 package io.tidemark.internal.cli.quorum;
 
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.quorum.EpochLimits;
@@ -20,8 +19,6 @@ import picocli.CommandLine.ParameterException;
  */
 @Command(
     name = "quorum",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = "Repairs a node's part in the controller quorum while the node is stopped.",
     subcommands = {QuorumCommand.Repair.class, QuorumRecoverCommand.class, QuorumForkCommand.class})
 public final class QuorumCommand implements Runnable {
@@ -34,8 +31,6 @@ public final class QuorumCommand implements Runnable {
 
   @Command(
       name = "repair",
-      mixinStandardHelpOptions = true,
-      versionProvider = VersionProvider.class,
       description = {
         "Replaces a damaged quorum epoch in the storage directory of a stopped node.",
         "",

@@ -1,7 +1,6 @@
 package io.tidemark.internal.cli.quorum;
 
 import io.tidemark.cluster.internal.replica.ReplicaSharding;
-import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogState;
@@ -25,8 +24,6 @@ import picocli.CommandLine;
  */
 @CommandLine.Command(
     name = "recover",
-    mixinStandardHelpOptions = true,
-    versionProvider = VersionProvider.class,
     description = {
       "Makes a stopped node the only voter, when most voters are lost for good.",
       "",
