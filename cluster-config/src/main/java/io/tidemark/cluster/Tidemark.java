@@ -18,6 +18,7 @@ import io.tidemark.cluster.internal.node.NodeFailed;
 import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.settings.ModuleSettingsChecks;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
@@ -43,20 +44,17 @@ import org.slf4j.Logger;
 public final class Tidemark implements Extension {
   private static final Logger LOG = EscapingLogger.of(Tidemark.class);
 
-  private static final class Id extends ExtensionId<Tidemark> {
-    private static final Id INSTANCE = new Id();
+  private static final ExtensionId<Tidemark> ID = ExtensionIds.typed(Tidemark::createExtension);
 
-    @Override
-    public Tidemark createExtension(ActorSystem<?> system) {
-      try {
-        return new Tidemark(Node.start(system));
-      } catch (RuntimeException | Error e) {
-        // Otherwise the actor system could join the Akka cluster without a working node, and the
-        // other nodes would rely on it.
-        CoordinatedShutdown.get(system).runAll(new NodeFailed());
-        system.terminate();
-        throw e;
-      }
+  private static Tidemark createExtension(ActorSystem<?> system) {
+    try {
+      return new Tidemark(Node.start(system));
+    } catch (RuntimeException | Error e) {
+      // Otherwise the actor system could join the Akka cluster without a working node, and the
+      // other nodes would rely on it.
+      CoordinatedShutdown.get(system).runAll(new NodeFailed());
+      system.terminate();
+      throw e;
     }
   }
 
@@ -106,7 +104,7 @@ public final class Tidemark implements Extension {
    *     because this version does not support its feature level
    */
   public static Tidemark get(ClassicActorSystemProvider system) {
-    return Id.INSTANCE.apply(Adapter.toTyped(system.classicSystem()));
+    return ID.apply(Adapter.toTyped(system.classicSystem()));
   }
 
   /**

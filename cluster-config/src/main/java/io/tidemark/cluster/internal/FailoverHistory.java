@@ -2,8 +2,8 @@ package io.tidemark.cluster.internal;
 
 import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
-import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
@@ -17,12 +17,7 @@ import java.util.List;
  */
 public final class FailoverHistory implements Extension {
   private static final AbstractExtensionId<FailoverHistory> ID =
-      new AbstractExtensionId<>() {
-        @Override
-        public FailoverHistory createExtension(ExtendedActorSystem system) {
-          return new FailoverHistory();
-        }
-      };
+      ExtensionIds.classic(system -> new FailoverHistory());
 
   /** One failover. The public type {@code Failover} describes the components. */
   public record Entry(

@@ -2,8 +2,8 @@ package io.tidemark.cluster.internal;
 
 import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
-import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -15,12 +15,7 @@ import java.util.List;
  */
 public final class NodeStartHooks implements Extension {
   private static final AbstractExtensionId<NodeStartHooks> ID =
-      new AbstractExtensionId<>() {
-        @Override
-        public NodeStartHooks createExtension(ExtendedActorSystem system) {
-          return new NodeStartHooks();
-        }
-      };
+      ExtensionIds.classic(system -> new NodeStartHooks());
 
   private final List<Runnable> hooks = new ArrayList<>();
   private boolean started;

@@ -17,6 +17,7 @@ import io.tidemark.cluster.internal.hosting.TopicDeclaration;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
@@ -68,14 +69,11 @@ public final class Machines implements Extension {
    */
   private static final Duration MAX_COMPACTION_LAG = Duration.ofDays(7);
 
-  private static final class Id extends ExtensionId<Machines> {
-    private static final Id INSTANCE = new Id();
+  private static final ExtensionId<Machines> ID = ExtensionIds.typed(Machines::createExtension);
 
-    @Override
-    public Machines createExtension(ActorSystem<?> system) {
-      StandbyHost standbys = Services.of(Node.of(system)).standbys();
-      return new Machines(system, standbys, standbys::client, null);
-    }
+  private static Machines createExtension(ActorSystem<?> system) {
+    StandbyHost standbys = Services.of(Node.of(system)).standbys();
+    return new Machines(system, standbys, standbys::client, null);
   }
 
   private record StartedType(MachineType<?, ?> type, ExternalCalls calls, MachineSet<?, ?> set) {}
@@ -121,7 +119,7 @@ public final class Machines implements Extension {
   public static Machines get(ClassicActorSystemProvider system) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
     Tidemark.get(typed);
-    return Id.INSTANCE.apply(typed);
+    return ID.apply(typed);
   }
 
   /**

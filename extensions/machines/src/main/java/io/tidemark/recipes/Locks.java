@@ -16,6 +16,7 @@ import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.LateShutdownTasks;
 import io.tidemark.machines.MachineRef;
@@ -62,13 +63,12 @@ public final class Locks implements Extension {
   private static final int RENEWALS_PER_TIME_TO_LIVE = 4;
 
   private static final ExtensionId<Locks> ID =
-      new ExtensionId<>() {
-        @Override
-        public Locks createExtension(ActorSystem<?> system) {
-          return new Locks(
-              system, Machines.get(system), Services.of(Node.of(system)).whenSideEffectsAllowed());
-        }
-      };
+      ExtensionIds.typed(
+          system ->
+              new Locks(
+                  system,
+                  Machines.get(system),
+                  Services.of(Node.of(system)).whenSideEffectsAllowed()));
 
   private record Holder(String address, long token) implements LockHolder {}
 

@@ -6,6 +6,7 @@ import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import com.typesafe.config.Config;
 import io.tidemark.common.StorageException;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.log.actor.LatestLogStates;
 import io.tidemark.internal.log.read.JournalEntrySource;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
@@ -64,28 +65,24 @@ public final class LocalStorage implements Extension {
   /** The size of the cache for index files, relative to {@code tidemark.memory}. */
   private static final double INDEX_CACHE_SHARE = 0.05;
 
-  public static final class Id extends AbstractExtensionId<LocalStorage> {
-    static final Id INSTANCE = new Id();
+  private static final AbstractExtensionId<LocalStorage> ID =
+      ExtensionIds.classic(LocalStorage::createExtension);
 
-    private Id() {}
-
-    @Override
-    public LocalStorage createExtension(ExtendedActorSystem system) {
-      Config config = system.settings().config();
-      StorageCounters counters =
-          new StorageCounters(StorageSettings.createMetricsListener(system, config));
-      LocalStorage storage =
-          new LocalStorage(
-              readSettings(config),
-              counters,
-              LatestLogStates.get(system),
-              FatalFailureMonitor.get(system),
-              BackgroundFailures.get(system));
-      system.registerOnTermination(storage::close);
-      storage.logs.limitIndexCache(
-          (long) (MemoryBudgetExtension.configuredBytes(config) * INDEX_CACHE_SHARE));
-      return storage;
-    }
+  private static LocalStorage createExtension(ExtendedActorSystem system) {
+    Config config = system.settings().config();
+    StorageCounters counters =
+        new StorageCounters(StorageSettings.createMetricsListener(system, config));
+    LocalStorage storage =
+        new LocalStorage(
+            readSettings(config),
+            counters,
+            LatestLogStates.get(system),
+            FatalFailureMonitor.get(system),
+            BackgroundFailures.get(system));
+    system.registerOnTermination(storage::close);
+    storage.logs.limitIndexCache(
+        (long) (MemoryBudgetExtension.configuredBytes(config) * INDEX_CACHE_SHARE));
+    return storage;
   }
 
   private final StorageSettings settings;
@@ -194,7 +191,7 @@ public final class LocalStorage implements Extension {
    * @throws StorageException when the directory cannot be used; the message says what to do
    */
   public static LocalStorage get(ClassicActorSystemProvider system) {
-    return Id.INSTANCE.get(system);
+    return ID.get(system);
   }
 
   /**

@@ -12,6 +12,7 @@ import akka.cluster.typed.Cluster;
 import akka.pattern.Patterns;
 import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
@@ -31,14 +32,7 @@ public final class PeerContacts implements Extension {
   private static final long PROBE_INTERVAL_NANOS = MILLISECONDS.toNanos(250);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final class Id extends ExtensionId<PeerContacts> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public PeerContacts createExtension(ActorSystem<?> system) {
-      return new PeerContacts(system);
-    }
-  }
+  private static final ExtensionId<PeerContacts> ID = ExtensionIds.typed(PeerContacts::new);
 
   private final class Peer {
     private final String address;
@@ -90,7 +84,7 @@ public final class PeerContacts implements Extension {
   }
 
   public static PeerContacts get(ActorSystem<?> system) {
-    return Id.INSTANCE.apply(system);
+    return ID.apply(system);
   }
 
   /**

@@ -3,6 +3,7 @@ package io.tidemark.client.internal;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -15,12 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class NodeOwnedClient implements Extension {
   private static final ExtensionId<NodeOwnedClient> ID =
-      new ExtensionId<>() {
-        @Override
-        public NodeOwnedClient createExtension(ActorSystem<?> system) {
-          return new NodeOwnedClient();
-        }
-      };
+      ExtensionIds.typed(system -> new NodeOwnedClient());
 
   private volatile @Nullable Object client;
   private volatile Supplier<Optional<String>> waitReason = Optional::empty;

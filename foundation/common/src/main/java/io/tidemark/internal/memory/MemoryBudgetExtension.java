@@ -2,9 +2,9 @@ package io.tidemark.internal.memory;
 
 import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
-import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import com.typesafe.config.Config;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.settings.SettingsReader;
 
 /**
@@ -16,15 +16,11 @@ public final class MemoryBudgetExtension implements Extension {
   private static final String PATH = "tidemark.memory";
   private static final long MIN_BYTES = 16 << 20;
 
-  private static final class Id extends AbstractExtensionId<MemoryBudgetExtension> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public MemoryBudgetExtension createExtension(ExtendedActorSystem system) {
-      return new MemoryBudgetExtension(
-          new MemoryBudget(configuredBytes(system.settings().config())));
-    }
-  }
+  private static final AbstractExtensionId<MemoryBudgetExtension> ID =
+      ExtensionIds.classic(
+          system ->
+              new MemoryBudgetExtension(
+                  new MemoryBudget(configuredBytes(system.settings().config()))));
 
   private final MemoryBudget budget;
 
@@ -33,7 +29,7 @@ public final class MemoryBudgetExtension implements Extension {
   }
 
   public static MemoryBudget of(ClassicActorSystemProvider system) {
-    return Id.INSTANCE.get(system).budget;
+    return ID.get(system).budget;
   }
 
   /**

@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
-import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.time.Duration;
 import java.util.Comparator;
 import java.util.List;
@@ -39,14 +39,8 @@ public final class BackgroundFailures implements Extension {
 
   private record Entry(Failure failure, boolean expires, long reportedNanos) {}
 
-  private static final class Id extends AbstractExtensionId<BackgroundFailures> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public BackgroundFailures createExtension(ExtendedActorSystem system) {
-      return new BackgroundFailures(System::nanoTime);
-    }
-  }
+  private static final AbstractExtensionId<BackgroundFailures> ID =
+      ExtensionIds.classic(system -> new BackgroundFailures(System::nanoTime));
 
   private final Map<String, Entry> entries = new ConcurrentHashMap<>();
   private final LongSupplier nanoTime;
@@ -56,7 +50,7 @@ public final class BackgroundFailures implements Extension {
   }
 
   public static BackgroundFailures get(ClassicActorSystemProvider system) {
-    return Id.INSTANCE.get(system);
+    return ID.get(system);
   }
 
   /**

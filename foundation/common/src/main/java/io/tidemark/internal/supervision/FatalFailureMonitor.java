@@ -11,6 +11,7 @@ import akka.actor.Extension;
 import akka.actor.Props;
 import akka.actor.Terminated;
 import io.tidemark.common.NodeFailure;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -37,14 +38,8 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
    */
   private static final Duration STOP_GRACE_PERIOD = Duration.ofSeconds(1);
 
-  private static final class Id extends AbstractExtensionId<FatalFailureMonitor> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public FatalFailureMonitor createExtension(ExtendedActorSystem system) {
-      return new FatalFailureMonitor(system);
-    }
-  }
+  private static final AbstractExtensionId<FatalFailureMonitor> ID =
+      ExtensionIds.classic(FatalFailureMonitor::new);
 
   private final ExtendedActorSystem system;
   private final CompletableFuture<NodeFailure> failure = new CompletableFuture<>();
@@ -58,7 +53,7 @@ public final class FatalFailureMonitor implements Extension, ThreadFactory {
   }
 
   public static FatalFailureMonitor get(ClassicActorSystemProvider system) {
-    return Id.INSTANCE.get(system);
+    return ID.get(system);
   }
 
   /** Returns a stage that completes with the first failure, on the thread that reports it. */

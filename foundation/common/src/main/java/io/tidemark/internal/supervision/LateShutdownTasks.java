@@ -6,6 +6,7 @@ import akka.actor.ClassicActorSystemProvider;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,15 +37,14 @@ public final class LateShutdownTasks implements Extension {
   private static final Duration MAX_WAIT = Duration.ofSeconds(3);
 
   private static final AbstractExtensionId<LateShutdownTasks> ID =
-      new AbstractExtensionId<>() {
-        @Override
-        public LateShutdownTasks createExtension(ExtendedActorSystem system) {
-          LateShutdownTasks tasks = new LateShutdownTasks();
-          CoordinatedShutdown.get(system)
-              .addTask(CoordinatedShutdown.PhaseClusterExitingDone(), "tidemark-close", tasks::run);
-          return tasks;
-        }
-      };
+      ExtensionIds.classic(LateShutdownTasks::createExtension);
+
+  private static LateShutdownTasks createExtension(ExtendedActorSystem system) {
+    LateShutdownTasks tasks = new LateShutdownTasks();
+    CoordinatedShutdown.get(system)
+        .addTask(CoordinatedShutdown.PhaseClusterExitingDone(), "tidemark-close", tasks::run);
+    return tasks;
+  }
 
   private final Set<Supplier<CompletionStage<Done>>> tasks = ConcurrentHashMap.newKeySet();
 

@@ -17,6 +17,7 @@ import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.channel.socket.PortListener;
 import io.tidemark.internal.channel.socket.ProtocolVersions;
 import io.tidemark.internal.channel.socket.SelectorLoop;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.IdentityCheck;
@@ -46,14 +47,8 @@ import java.util.function.Function;
  * TLS negotiation and unauthenticated peers cannot delay replication.
  */
 public final class ConnectionsExtension implements Extension {
-  private static final class Id extends ExtensionId<ConnectionsExtension> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public ConnectionsExtension createExtension(ActorSystem<?> system) {
-      return new ConnectionsExtension(system);
-    }
-  }
+  private static final ExtensionId<ConnectionsExtension> ID =
+      ExtensionIds.typed(ConnectionsExtension::new);
 
   private final RateLimitedLogger log =
       new RateLimitedLogger(EscapingLogger.of(ConnectionsExtension.class));
@@ -66,7 +61,7 @@ public final class ConnectionsExtension implements Extension {
 
   /** Returns the actor system's instance of this extension, which the first call creates. */
   public static ConnectionsExtension get(ActorSystem<?> system) {
-    return Id.INSTANCE.apply(system);
+    return ID.apply(system);
   }
 
   private ConnectionsExtension(ActorSystem<?> system) {

@@ -20,6 +20,7 @@ import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.channel.socket.PortListener;
 import io.tidemark.internal.channel.socket.SelectorLoop;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -66,14 +67,7 @@ public final class DataChannels implements Extension {
   private static final DispatcherSelector DISPATCHER =
       DispatcherSelector.fromConfig("tidemark.dispatcher");
 
-  private static final class Id extends ExtensionId<DataChannels> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public DataChannels createExtension(ActorSystem<?> system) {
-      return new DataChannels(system);
-    }
-  }
+  private static final ExtensionId<DataChannels> ID = ExtensionIds.typed(DataChannels::new);
 
   private final ActorSystem<?> system;
   private final ActorRefResolver resolver;
@@ -114,7 +108,7 @@ public final class DataChannels implements Extension {
 
   /** Returns the actor system's instance of this extension, which the first call creates. */
   public static DataChannels get(ActorSystem<?> system) {
-    return Id.INSTANCE.apply(system);
+    return ID.apply(system);
   }
 
   private DataChannels(ActorSystem<?> system) {

@@ -2,9 +2,9 @@ package io.tidemark.internal.tls;
 
 import akka.actor.AbstractExtensionId;
 import akka.actor.ActorSystem;
-import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import com.typesafe.config.Config;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
@@ -35,14 +35,8 @@ public final class TlsFileWatcher implements Extension {
   private static final Duration INTERVAL = Duration.ofSeconds(1);
   private static final int MAX_READS = 3;
 
-  private static final class Id extends AbstractExtensionId<TlsFileWatcher> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public TlsFileWatcher createExtension(ExtendedActorSystem system) {
-      return new TlsFileWatcher(system);
-    }
-  }
+  private static final AbstractExtensionId<TlsFileWatcher> ID =
+      ExtensionIds.classic(TlsFileWatcher::new);
 
   /**
    * The files with the private key, the certificate chain and the trusted authorities, in this
@@ -57,12 +51,12 @@ public final class TlsFileWatcher implements Extension {
   private volatile @Nullable TlsKeys keys;
 
   static TlsFileWatcher get(ActorSystem system) {
-    return Id.INSTANCE.get(system);
+    return ID.get(system);
   }
 
   /** Returns when the certificates expire, or nothing without TLS or with another provider. */
   public static Optional<CertificateExpiry> expiryIn(ActorSystem system) {
-    if (!system.hasExtension(Id.INSTANCE)) {
+    if (!system.hasExtension(ID)) {
       return Optional.empty();
     }
     return Optional.of(get(system).keys().expiry());

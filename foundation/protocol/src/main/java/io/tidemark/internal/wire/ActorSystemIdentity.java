@@ -3,6 +3,7 @@ package io.tidemark.internal.wire;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
 import java.util.Optional;
@@ -14,14 +15,8 @@ import org.jspecify.annotations.Nullable;
  * that runs in the system, or a {@link ClientClusterCheck} if there is no node.
  */
 public final class ActorSystemIdentity implements Extension, IdentityCheck {
-  private static final class Id extends ExtensionId<ActorSystemIdentity> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public ActorSystemIdentity createExtension(ActorSystem<?> system) {
-      return new ActorSystemIdentity();
-    }
-  }
+  private static final ExtensionId<ActorSystemIdentity> ID =
+      ExtensionIds.typed(system -> new ActorSystemIdentity());
 
   private volatile IdentityCheck clientCheck;
   private volatile @Nullable IdentityCheck nodeCheck;
@@ -31,7 +26,7 @@ public final class ActorSystemIdentity implements Extension, IdentityCheck {
   }
 
   public static ActorSystemIdentity get(ActorSystem<?> system) {
-    return Id.INSTANCE.apply(system);
+    return ID.apply(system);
   }
 
   /**

@@ -3,6 +3,7 @@ package io.tidemark.internal.wire;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.util.function.LongSupplier;
 
 /**
@@ -12,12 +13,7 @@ import java.util.function.LongSupplier;
  */
 public final class ProducerClock implements Extension {
   private static final ExtensionId<ProducerClock> ID =
-      new ExtensionId<>() {
-        @Override
-        public ProducerClock createExtension(ActorSystem<?> system) {
-          return new ProducerClock();
-        }
-      };
+      ExtensionIds.typed(system -> new ProducerClock());
 
   private volatile LongSupplier clock = System::currentTimeMillis;
 

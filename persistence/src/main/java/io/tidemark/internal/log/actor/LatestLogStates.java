@@ -2,8 +2,8 @@ package io.tidemark.internal.log.actor;
 
 import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
-import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.log.LogState;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -16,21 +16,15 @@ import java.util.concurrent.ConcurrentMap;
  * contained.
  */
 public final class LatestLogStates implements Extension {
-  private static final class Id extends AbstractExtensionId<LatestLogStates> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public LatestLogStates createExtension(ExtendedActorSystem system) {
-      return new LatestLogStates();
-    }
-  }
+  private static final AbstractExtensionId<LatestLogStates> ID =
+      ExtensionIds.classic(system -> new LatestLogStates());
 
   private final ConcurrentMap<String, LogState> states = new ConcurrentHashMap<>();
 
   private LatestLogStates() {}
 
   public static LatestLogStates get(ClassicActorSystemProvider system) {
-    return Id.INSTANCE.get(system);
+    return ID.get(system);
   }
 
   /** Returns the latest states of all logs by persistence ID. */

@@ -12,6 +12,7 @@ import akka.actor.typed.javadsl.Adapter;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.persistence.RecoveryPermitter;
 import akka.persistence.RecoveryPermitter$;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 
 /**
@@ -28,18 +29,16 @@ import io.tidemark.internal.supervision.FatalFailureMonitor;
 final class LogRecoveryPermits implements Extension {
   private static final int PERMITS = 50;
 
-  private static final class Id extends AbstractExtensionId<LogRecoveryPermits> {
-    private static final Id INSTANCE = new Id();
+  private static final AbstractExtensionId<LogRecoveryPermits> ID =
+      ExtensionIds.classic(LogRecoveryPermits::createExtension);
 
-    @Override
-    public LogRecoveryPermits createExtension(ExtendedActorSystem system) {
-      ActorRef permitter =
-          system.systemActorOf(
-              RecoveryPermitter$.MODULE$.props(PERMITS).withDispatcher("tidemark.dispatcher"),
-              "tidemark-recovery-permitter");
-      FatalFailureMonitor.get(system).watch(permitter);
-      return new LogRecoveryPermits(permitter);
-    }
+  private static LogRecoveryPermits createExtension(ExtendedActorSystem system) {
+    ActorRef permitter =
+        system.systemActorOf(
+            RecoveryPermitter$.MODULE$.props(PERMITS).withDispatcher("tidemark.dispatcher"),
+            "tidemark-recovery-permitter");
+    FatalFailureMonitor.get(system).watch(permitter);
+    return new LogRecoveryPermits(permitter);
   }
 
   private final ActorRef permitter;
@@ -64,10 +63,7 @@ final class LogRecoveryPermits implements Extension {
   }
 
   private static void tellPermitter(ActorContext<?> context, Object message) {
-    Id.INSTANCE
-        .get(context.getSystem())
-        .permitter
-        .tell(message, Adapter.toClassic(context.getSelf()));
+    ID.get(context.getSystem()).permitter.tell(message, Adapter.toClassic(context.getSelf()));
   }
 
   /** Drops the second permit, which Akka would log as unhandled. */

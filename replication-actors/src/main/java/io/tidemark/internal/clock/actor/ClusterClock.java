@@ -7,6 +7,7 @@ import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.clock.AgreedTimeOffsets;
 import io.tidemark.internal.clock.ClockJumpGuard;
 import io.tidemark.internal.clock.ClockSkew;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.storage.directory.ClockCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.wire.ProducerClock;
@@ -21,14 +22,13 @@ import java.util.function.Consumer;
  */
 public final class ClusterClock implements Extension {
   private static final ExtensionId<ClusterClock> ID =
-      new ExtensionId<>() {
-        @Override
-        public ClusterClock createExtension(ActorSystem<?> system) {
-          ClusterClock clock = new ClusterClock(BackgroundFailures.get(system));
-          ProducerClock.get(system).setSource(clock::correctedWallClockMs);
-          return clock;
-        }
-      };
+      ExtensionIds.typed(ClusterClock::createExtension);
+
+  private static ClusterClock createExtension(ActorSystem<?> system) {
+    ClusterClock clock = new ClusterClock(BackgroundFailures.get(system));
+    ProducerClock.get(system).setSource(clock::correctedWallClockMs);
+    return clock;
+  }
 
   private static final String FAILURE_LABEL = "Retention by time";
 

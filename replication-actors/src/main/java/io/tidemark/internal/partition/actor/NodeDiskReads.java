@@ -4,6 +4,7 @@ import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.partition.model.DiskRead;
 import io.tidemark.internal.partition.model.DiskReadQueue;
 import java.util.concurrent.CompletableFuture;
@@ -28,14 +29,8 @@ final class NodeDiskReads implements Extension {
   static final String DISK_DISPATCHER = "tidemark.disk-dispatcher";
   static final String CLIENT_DISPATCHER = "tidemark.client-dispatcher";
 
-  private static final class Id extends AbstractExtensionId<NodeDiskReads> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public NodeDiskReads createExtension(ExtendedActorSystem system) {
-      return new NodeDiskReads(system);
-    }
-  }
+  private static final AbstractExtensionId<NodeDiskReads> ID =
+      ExtensionIds.classic(NodeDiskReads::new);
 
   final ReadExecutor streams;
   final ReadExecutor fetches;
@@ -48,7 +43,7 @@ final class NodeDiskReads implements Extension {
   }
 
   static NodeDiskReads of(ClassicActorSystemProvider system) {
-    return Id.INSTANCE.get(system);
+    return ID.get(system);
   }
 
   /**

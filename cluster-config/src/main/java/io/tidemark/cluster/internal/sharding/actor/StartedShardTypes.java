@@ -1,11 +1,11 @@
 package io.tidemark.cluster.internal.sharding.actor;
 
 import akka.actor.typed.ActorRef;
-import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.cluster.sharding.ClusterSharding;
 import io.tidemark.cluster.internal.sharding.ShardIds;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -17,12 +17,7 @@ import java.util.function.Supplier;
  */
 final class StartedShardTypes implements Extension {
   static final ExtensionId<StartedShardTypes> ID =
-      new ExtensionId<>() {
-        @Override
-        public StartedShardTypes createExtension(ActorSystem<?> system) {
-          return new StartedShardTypes();
-        }
-      };
+      ExtensionIds.typed(system -> new StartedShardTypes());
 
   private record Declaration(ShardedTopic topic, ShardIds shardIds) {}
 

@@ -5,8 +5,8 @@ import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
 import akka.actor.Address;
 import akka.actor.DeadLetterSuppression;
-import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.time.Duration;
 import java.util.Iterator;
 import java.util.Set;
@@ -37,14 +37,9 @@ public final class EntityLeaseGate implements Extension {
   /** Not logged as a dead letter, because a waiting actor may have stopped in the meantime. */
   private record WakeUp() implements DeadLetterSuppression {}
 
-  private static final class Id extends AbstractExtensionId<EntityLeaseGate> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public EntityLeaseGate createExtension(ExtendedActorSystem system) {
-      return new EntityLeaseGate(system.settings().config().getDuration(STABLE_AFTER_PATH));
-    }
-  }
+  private static final AbstractExtensionId<EntityLeaseGate> ID =
+      ExtensionIds.classic(
+          system -> new EntityLeaseGate(system.settings().config().getDuration(STABLE_AFTER_PATH)));
 
   private final CustomMailboxGuard customMailboxGuard = new CustomMailboxGuard();
   private final AtomicBoolean lateStartClaimed = new AtomicBoolean();
@@ -66,7 +61,7 @@ public final class EntityLeaseGate implements Extension {
   }
 
   public static EntityLeaseGate of(ActorSystem system) {
-    return Id.INSTANCE.get(system);
+    return ID.get(system);
   }
 
   /** Makes entities need the lease from now on. Until this call, the gate is always open. */

@@ -17,6 +17,7 @@ import akka.dispatch.ProducesMessageQueue;
 import akka.dispatch.UnboundedMailbox;
 import akka.persistence.RecoveryPermitter;
 import com.typesafe.config.Config;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -58,21 +59,18 @@ public final class RecoveryPermitsMailbox
       ActorRef permitsActor, Map<ActorRef, RecoveryAttempt> activeRecoveries)
       implements Extension {}
 
-  private static final class Id extends AbstractExtensionId<PermitsExtension> {
-    private static final Id INSTANCE = new Id();
+  private static final AbstractExtensionId<PermitsExtension> ID =
+      ExtensionIds.classic(RecoveryPermitsMailbox::createExtension);
 
-    @Override
-    public PermitsExtension createExtension(ExtendedActorSystem system) {
-      int maxPermits =
-          system.settings().config().getInt("akka.persistence.max-concurrent-recoveries");
-      Map<ActorRef, RecoveryAttempt> activeRecoveries = new ConcurrentHashMap<>();
-      return new PermitsExtension(
-          system.systemActorOf(
-              Props.create(
-                  PermitsActor.class, () -> new PermitsActor(maxPermits, activeRecoveries)),
-              "tidemark-entity-permits"),
-          activeRecoveries);
-    }
+  private static PermitsExtension createExtension(ExtendedActorSystem system) {
+    int maxPermits =
+        system.settings().config().getInt("akka.persistence.max-concurrent-recoveries");
+    Map<ActorRef, RecoveryAttempt> activeRecoveries = new ConcurrentHashMap<>();
+    return new PermitsExtension(
+        system.systemActorOf(
+            Props.create(PermitsActor.class, () -> new PermitsActor(maxPermits, activeRecoveries)),
+            "tidemark-entity-permits"),
+        activeRecoveries);
   }
 
   /** Creates the mailbox type. Akka calls this constructor through reflection. */
@@ -84,8 +82,7 @@ public final class RecoveryPermitsMailbox
    * @param stalledCount returns how many recoveries are waiting for unavailable partitions
    */
   static void exemptStalledRecoveries(ClassicActorSystemProvider system, IntSupplier stalledCount) {
-    Id.INSTANCE
-        .get(system)
+    ID.get(system)
         .permitsActor()
         .tell(new ExemptStalledRecoveries(stalledCount), ActorRef.noSender());
   }
@@ -95,10 +92,7 @@ public final class RecoveryPermitsMailbox
    * reader, gets an attempt that never ends.
    */
   static RecoveryAttempt recoveryOf(ClassicActorSystemProvider system, ActorRef actor) {
-    return Id.INSTANCE
-        .get(system)
-        .activeRecoveries()
-        .getOrDefault(actor, new RecoveryAttempt(actor, null));
+    return ID.get(system).activeRecoveries().getOrDefault(actor, new RecoveryAttempt(actor, null));
   }
 
   @Override
@@ -107,7 +101,7 @@ public final class RecoveryPermitsMailbox
       @Override
       public void enqueue(ActorRef receiver, Envelope envelope) {
         if (envelope.message() instanceof RecoveryPermitter.Request) {
-          Id.INSTANCE.get(system.get()).permitsActor().tell(envelope.message(), envelope.sender());
+          ID.get(system.get()).permitsActor().tell(envelope.message(), envelope.sender());
         } else {
           super.enqueue(receiver, envelope);
         }

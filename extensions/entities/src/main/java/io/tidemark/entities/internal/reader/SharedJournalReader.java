@@ -2,7 +2,6 @@ package io.tidemark.entities.internal.reader;
 
 import akka.Done;
 import akka.NotUsed;
-import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.entityjournal.JournalRecord;
@@ -13,6 +12,7 @@ import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.LargeValueStore;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.OperationKind;
@@ -45,14 +45,8 @@ public final class SharedJournalReader {
   private record Registry(Map<JournalStores, SharedJournalReader> readers)
       implements akka.actor.typed.Extension {}
 
-  private static final class Id extends akka.actor.typed.ExtensionId<Registry> {
-    private static final Id INSTANCE = new Id();
-
-    @Override
-    public Registry createExtension(ActorSystem<?> system) {
-      return new Registry(new ConcurrentHashMap<>());
-    }
-  }
+  private static final akka.actor.typed.ExtensionId<Registry> ID =
+      ExtensionIds.typed(system -> new Registry(new ConcurrentHashMap<>()));
 
   private final JournalStores stores;
 
@@ -71,10 +65,7 @@ public final class SharedJournalReader {
   }
 
   public static SharedJournalReader of(JournalStores stores) {
-    return Id.INSTANCE
-        .apply(stores.system())
-        .readers()
-        .computeIfAbsent(stores, SharedJournalReader::new);
+    return ID.apply(stores.system()).readers().computeIfAbsent(stores, SharedJournalReader::new);
   }
 
   /**

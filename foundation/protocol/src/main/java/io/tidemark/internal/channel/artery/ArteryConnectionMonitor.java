@@ -20,6 +20,7 @@ import akka.remote.RemoteActorRefProvider;
 import akka.remote.UniqueAddress;
 import akka.remote.artery.ArteryTransport;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ArteryControlStream;
@@ -64,21 +65,19 @@ public final class ArteryConnectionMonitor {
       implements Command {}
 
   /** Spawns the actor only once in each actor system. */
-  private static final class Id extends ExtensionId<Extension> {
-    private static final Id INSTANCE = new Id();
+  private static final ExtensionId<Extension> ID =
+      ExtensionIds.typed(ArteryConnectionMonitor::createExtension);
 
-    @Override
-    public Extension createExtension(ActorSystem<?> system) {
-      if (toClassic(system).provider() instanceof RemoteActorRefProvider provider
-          && provider.transport() instanceof ArteryTransport artery
-          && system.settings().config().getString("akka.remote.artery.transport").endsWith("tcp")) {
-        system.systemActorOf(
-            ActorFailurePolicy.KEEP_RESTARTING.supervise(create(artery)),
-            "tidemark-artery-monitor",
-            DispatcherSelector.fromConfig("tidemark.dispatcher"));
-      }
-      return new Extension() {};
+  private static Extension createExtension(ActorSystem<?> system) {
+    if (toClassic(system).provider() instanceof RemoteActorRefProvider provider
+        && provider.transport() instanceof ArteryTransport artery
+        && system.settings().config().getString("akka.remote.artery.transport").endsWith("tcp")) {
+      system.systemActorOf(
+          ActorFailurePolicy.KEEP_RESTARTING.supervise(create(artery)),
+          "tidemark-artery-monitor",
+          DispatcherSelector.fromConfig("tidemark.dispatcher"));
     }
+    return new Extension() {};
   }
 
   private final ActorContext<Command> context;
@@ -96,7 +95,7 @@ public final class ArteryConnectionMonitor {
 
   /** Starts the monitor, unless it runs already or the actor system does not use Artery's TCP. */
   public static void start(ActorSystem<?> system) {
-    Id.INSTANCE.apply(system);
+    ID.apply(system);
   }
 
   private static ExtendedActorSystem toClassic(ActorSystem<?> system) {
