@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The requests that brokers and clients send to the active controller, for example to register a
- * broker, change an ISR or create a topic. Each request names the permission that its sender needs.
+ * broker, change an ISR or create a topic. A request that clients may send names the permission
+ * that it needs.
  */
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
@@ -94,8 +95,13 @@ import org.jspecify.annotations.Nullable;
 })
 public sealed interface ControllerRequest extends Request<ControllerResponse> {
 
-  /** Returns the permission that the sender of this request needs. */
-  RequiredPermission requiredPermission();
+  /**
+   * Returns the permission that the sender of this request needs. By default, that is the
+   * permission that only nodes have. The requests that clients may send override this.
+   */
+  default RequiredPermission requiredPermission() {
+    return RequiredPermission.CLUSTER_ACTION;
+  }
 
   /** Returns whether the controller only checks the request, and changes nothing. */
   default boolean validateOnly() {
@@ -179,11 +185,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           restore,
           withoutServices);
     }
-
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
   }
 
   /**
@@ -215,20 +216,10 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
         ClockReading clock) {
       this(brokerId, brokerEpoch, metadataOffset, wantShutdown, loaded, clock, List.of());
     }
-
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
   }
 
   /** Reports that another node has detected that this broker's process has exited. */
-  record BrokerDied(int brokerId, UUID incarnation) implements ControllerRequest {
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
-  }
+  record BrokerDied(int brokerId, UUID incarnation) implements ControllerRequest {}
 
   /**
    * Asks for proof that the quorum considers this process of the broker (its incarnation) alive. It
@@ -245,11 +236,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     public ConfirmSession(int brokerId, UUID incarnation) {
       this(brokerId, incarnation, /* completesStart= */ false, /* missedResponse= */ false);
     }
-
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
   }
 
   /**
@@ -260,12 +246,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *     controller rejects the request if either broker, or the controller itself, has changed
    *     since
    */
-  record RevokeLease(int brokerId, int heirId, long metadataOffset) implements ControllerRequest {
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
-  }
+  record RevokeLease(int brokerId, int heirId, long metadataOffset) implements ControllerRequest {}
 
   /**
    * Asks the quorum to recognize the sender's Akka cluster in place of the previous one, if that
@@ -289,12 +270,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       List<Long> refusingConnections,
       long downingTimeMs,
       boolean hasFastFailover)
-      implements ControllerRequest {
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
-  }
+      implements ControllerRequest {}
 
   /**
    * Adds the sender to the recognized Akka cluster.
@@ -302,12 +278,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param uid the UID of the sender's actor system
    * @param knownMember the UID of a recognized member that is in the sender's Akka cluster
    */
-  record AddClusterMember(long uid, long knownMember) implements ControllerRequest {
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
-  }
+  record AddClusterMember(long uid, long knownMember) implements ControllerRequest {}
 
   /**
    * Reports that Akka has removed members from the recognized cluster.
@@ -315,12 +286,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param uid the UID of the sender's actor system, which must be a recognized member
    * @param removed the UIDs of the removed members
    */
-  record RemoveClusterMembers(long uid, List<Long> removed) implements ControllerRequest {
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
-  }
+  record RemoveClusterMembers(long uid, List<Long> removed) implements ControllerRequest {}
 
   /**
    * Takes offline each replica that this broker leads, if another replica is in sync. A broker
@@ -331,20 +297,10 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *     size without that replica
    */
   record StepAside(int brokerId, long brokerEpoch, boolean keepsMinInsync)
-      implements ControllerRequest {
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
-  }
+      implements ControllerRequest {}
 
   /** Makes the controller resign if it runs on this broker, whose disk hangs. */
-  record ResignController(int brokerId) implements ControllerRequest {
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
-  }
+  record ResignController(int brokerId) implements ControllerRequest {}
 
   /**
    * Reports replicas whose logs have failed, or work again (KIP-112, KIP-858). Each list has at
@@ -361,11 +317,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       List<PartitionId> online)
       implements ControllerRequest {
     public static final int MAX_REPLICAS = 500;
-
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
   }
 
   /**
@@ -458,11 +409,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
      * determines the coordinator of each group ID and transactional ID.
      */
     public static final int PARTITIONS = 8;
-
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
   }
 
   /**
@@ -479,12 +425,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       int partitionEpoch,
       List<IsrMember> isr,
       boolean recovering)
-      implements ControllerRequest {
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
-  }
+      implements ControllerRequest {}
 
   /**
    * The proposals of one broker's leaders. The controller decides each one by itself, and commits
@@ -495,11 +436,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   record AlterPartitions(List<AlterPartition> proposals) implements ControllerRequest {
     /** Keeps the request and its response within Artery's default frame size. */
     public static final int MAX_PROPOSALS = 400;
-
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
   }
 
   /** A proposed member of the ISR. */
@@ -627,11 +563,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   record ReportDisk(int brokerId, NodeState.Disk disk) implements ControllerRequest {
     public ReportDisk {
       Objects.requireNonNull(disk, "disk");
-    }
-
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
     }
   }
 
@@ -801,12 +732,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *
    * @param topic the topic to create if it does not exist. The given settings become its defaults
    */
-  record HostState(CreateTopic topic, StateMachineHosts.Host host) implements ControllerRequest {
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.CLUSTER_ACTION;
-    }
-  }
+  record HostState(CreateTopic topic, StateMachineHosts.Host host) implements ControllerRequest {}
 
   /**
    * Checks that no node runs a state machine type, before a client searches the type's log for

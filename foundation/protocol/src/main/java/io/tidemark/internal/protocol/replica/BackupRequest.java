@@ -2,7 +2,6 @@ package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 
 /**
@@ -37,11 +36,6 @@ public sealed interface BackupRequest extends ReplicaRequest<BackupResponse> {
 
   /** Asks a replica that is being restored for its {@link BackupResponse.RestoreProgress}. */
   record DescribeRestore(PartitionId partition, int leaderEpoch) implements BackupRequest {}
-
-  @Override
-  default RequiredPermission requiredPermission(String topic) {
-    return RequiredPermission.CLUSTER_ACTION;
-  }
 
   @Override
   default BackupResponse errorResponse(

@@ -2,7 +2,6 @@ package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.RequiredPermission;
 
 /**
  * A leader's request to another replica of its partition to confirm that the leader's epoch is
@@ -13,11 +12,6 @@ import io.tidemark.internal.protocol.RequiredPermission;
  */
 public record ConfirmEpochRequest(PartitionId partition, int leaderEpoch)
     implements ReplicaRequest<ConfirmEpochResponse> {
-
-  @Override
-  public RequiredPermission requiredPermission(String topic) {
-    return RequiredPermission.CLUSTER_ACTION;
-  }
 
   @Override
   public ConfirmEpochResponse errorResponse(

@@ -2,7 +2,6 @@ package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.RequiredPermission;
 
 /**
  * A follower's request for the IDs of the producers that have written to the partition. A follower
@@ -13,11 +12,6 @@ import io.tidemark.internal.protocol.RequiredPermission;
  */
 public record FetchProducerIdsRequest(PartitionId partition, int leaderEpoch)
     implements ReplicaRequest<FetchProducerIdsResponse> {
-
-  @Override
-  public RequiredPermission requiredPermission(String topic) {
-    return RequiredPermission.CLUSTER_ACTION;
-  }
 
   @Override
   public FetchProducerIdsResponse errorResponse(

@@ -2,7 +2,6 @@ package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.RequiredPermission;
 import java.util.UUID;
 
 /**
@@ -33,11 +32,6 @@ public record FetchSnapshotRequest(
   @Override
   public PartitionId partition() {
     return PartitionId.METADATA;
-  }
-
-  @Override
-  public RequiredPermission requiredPermission(String topic) {
-    return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override

@@ -2,7 +2,6 @@ package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.RequiredPermission;
 
 /**
  * Asks the leader of an internal topic's partition to send its high watermark to the in-sync
@@ -14,11 +13,6 @@ public record PushHighWatermarkRequest(PartitionId partition)
   @Override
   public int leaderEpoch() {
     return -1;
-  }
-
-  @Override
-  public RequiredPermission requiredPermission(String topic) {
-    return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override

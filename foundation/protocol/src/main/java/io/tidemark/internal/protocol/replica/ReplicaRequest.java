@@ -38,11 +38,14 @@ public sealed interface ReplicaRequest<A extends ReplicaResponse> extends Reques
   int leaderEpoch();
 
   /**
-   * Returns the permission that the sender of this request needs.
+   * Returns the permission that the sender of this request needs. By default, that is the
+   * permission that only nodes have. The requests that clients may send override this.
    *
    * @param topic name of the partition's topic; empty when unknown
    */
-  RequiredPermission requiredPermission(String topic);
+  default RequiredPermission requiredPermission(String topic) {
+    return RequiredPermission.CLUSTER_ACTION;
+  }
 
   /**
    * Creates the response that rejects this request, which has then had no effect.

@@ -190,14 +190,6 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
     return -1;
   }
 
-  /**
-   * Returns the permission that only nodes have. The requests that clients may send override this.
-   */
-  @Override
-  default RequiredPermission requiredPermission(String topic) {
-    return RequiredPermission.CLUSTER_ACTION;
-  }
-
   private static RequiredPermission permissionToWrite(String topic) {
     // Writing to a journal needs a node's permission, because an event names the serializer and
     // the class that the nodes use to read it.

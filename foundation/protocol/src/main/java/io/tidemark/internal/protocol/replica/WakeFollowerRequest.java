@@ -2,7 +2,6 @@ package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.RequiredPermission;
 
 /**
  * A leader's request to an idle follower to fetch again now. If a parked fetch or its response is
@@ -12,11 +11,6 @@ import io.tidemark.internal.protocol.RequiredPermission;
  */
 public record WakeFollowerRequest(PartitionId partition, int leaderEpoch)
     implements ReplicaRequest<WakeFollowerResponse> {
-
-  @Override
-  public RequiredPermission requiredPermission(String topic) {
-    return RequiredPermission.CLUSTER_ACTION;
-  }
 
   @Override
   public WakeFollowerResponse errorResponse(

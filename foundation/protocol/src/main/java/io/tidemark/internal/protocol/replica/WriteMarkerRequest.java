@@ -2,7 +2,6 @@ package io.tidemark.internal.protocol.replica;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.record.TransactionMarker;
 
@@ -25,11 +24,6 @@ public record WriteMarkerRequest(PartitionId partition, TransactionMarker marker
   @Override
   public int leaderEpoch() {
     return -1;
-  }
-
-  @Override
-  public RequiredPermission requiredPermission(String topic) {
-    return RequiredPermission.CLUSTER_ACTION;
   }
 
   @Override
