@@ -1,6 +1,8 @@
 package io.tidemark.internal.wire;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.EarlierProducers;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.codec.CborCodec;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
@@ -29,6 +31,8 @@ import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkResponse;
 import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
+import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
@@ -92,36 +96,19 @@ record WireCodec<T>(
               OffsetsForLeaderEpochResponse.class,
               WireFormat::write,
               WireFormat::readOffsetsForLeaderEpochResponse),
-          of(
-              'A',
-              ConfirmEpochRequest.class,
-              WireFormat::write,
-              WireFormat::readConfirmEpochRequest),
+          ofPartitionAndEpoch('A', ConfirmEpochRequest.class, ConfirmEpochRequest::new),
           of(
               'a',
               ConfirmEpochResponse.class,
               WireFormat::write,
               WireFormat::readConfirmEpochResponse),
-          of(
-              'G',
-              WakeFollowerRequest.class,
-              WireFormat::write,
-              WireFormat::readWakeFollowerRequest),
-          of(
-              'g',
-              WakeFollowerResponse.class,
-              WireFormat::write,
-              WireFormat::readWakeFollowerResponse),
-          of(
-              'I',
-              FetchProducerIdsRequest.class,
-              WireFormat::write,
-              WireFormat::readFetchProducerIdsRequest),
-          of(
+          ofPartitionAndEpoch('G', WakeFollowerRequest.class, WakeFollowerRequest::new),
+          ofErrorCode('g', WakeFollowerResponse.class, WakeFollowerResponse::new),
+          ofPartitionAndEpoch('I', FetchProducerIdsRequest.class, FetchProducerIdsRequest::new),
+          ofErrorCode(
                   'i',
                   FetchProducerIdsResponse.class,
-                  WireFormat::write,
-                  WireFormat::readFetchProducerIdsResponse)
+                  error -> new FetchProducerIdsResponse(error, EarlierProducers.UNKNOWN))
               .withPayload(
                   it -> it.producers().encode(),
                   (it, tail) ->
@@ -131,11 +118,7 @@ record WireCodec<T>(
               PushHighWatermarkRequest.class,
               WireFormat::write,
               WireFormat::readPushHighWatermarkRequest),
-          of(
-              'h',
-              PushHighWatermarkResponse.class,
-              WireFormat::write,
-              WireFormat::readPushHighWatermarkResponse),
+          ofErrorCode('h', PushHighWatermarkResponse.class, PushHighWatermarkResponse::new),
           of('L', ListOffsetsRequest.class, WireFormat::write, WireFormat::readListOffsetsRequest),
           of(
               'l',
@@ -181,7 +164,7 @@ record WireCodec<T>(
           cbor('T', CoordinatorRequest.class),
           cbor('t', TransactionResponse.class),
           cbor('M', WriteMarkerRequest.class),
-          of('K', CompactRequest.class, WireFormat::write, WireFormat::readCompactRequest),
+          ofPartitionAndEpoch('K', CompactRequest.class, CompactRequest::new),
           of('k', CompactResponse.class, WireFormat::write, WireFormat::readCompactResponse),
           of(
               'B',
@@ -217,6 +200,29 @@ record WireCodec<T>(
   private static <T> WireCodec<T> of(
       char kind, Class<T> type, BiConsumer<ByteBuffer, T> writer, Function<ByteBuffer, T> reader) {
     return new WireCodec<>((byte) kind, type, writer, reader, /* payload= */ null);
+  }
+
+  /** Creates the codec of a request whose only fields are its partition and its leader epoch. */
+  private static <T extends ReplicaRequest<?>> WireCodec<T> ofPartitionAndEpoch(
+      char kind, Class<T> type, BiFunction<PartitionId, Integer, T> create) {
+    return of(
+        kind,
+        type,
+        (out, request) -> {
+          WireFormat.write(out, request.partition());
+          out.putInt(request.leaderEpoch());
+        },
+        in -> create.apply(WireFormat.readPartition(in), in.getInt()));
+  }
+
+  /** Creates the codec of a response whose only field is its error code. */
+  private static <T extends ReplicaResponse> WireCodec<T> ofErrorCode(
+      char kind, Class<T> type, Function<ErrorCode, T> create) {
+    return of(
+        kind,
+        type,
+        (out, response) -> WireFormat.write(out, response.error()),
+        in -> create.apply(WireFormat.readError(in)));
   }
 
   /**
