@@ -57,7 +57,8 @@ final class BadRecordHandler {
    */
   CompletionStage<RecordMetadata> sendToDeadLetterTopic(
       ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
-    logRateLimited("Sending a record to dead-letter topic " + settings.deadLetterTopic(), failure);
+    logRateLimited(
+        "Sending a record to dead-letter topic " + settings.validated().deadLetterTopic(), failure);
     if (deadLetterProducer == null) {
       deadLetterProducer =
           Producer.create(
@@ -91,7 +92,7 @@ final class BadRecordHandler {
   private ProducerRecord<ByteBuffer, ByteBuffer> toDeadLetter(
       ConsumerRecord<ByteBuffer, ByteBuffer> record, List<Header> headers) {
     return new ProducerRecord<>(
-        settings.deadLetterTopic(),
+        settings.validated().deadLetterTopic(),
         ProducerRecord.ANY_PARTITION,
         ProducerRecord.SEND_TIME,
         record.key(),

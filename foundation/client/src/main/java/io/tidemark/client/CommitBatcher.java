@@ -49,9 +49,9 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
   private final boolean allowsGaps;
 
   CommitBatcher(CommitterSettings settings) {
-    this.dueSize = settings.maxBatch();
+    this.dueSize = settings.validated().maxBatch();
     this.fullSize = MAX_GROWTH_FACTOR * dueSize;
-    this.interval = settings.maxInterval();
+    this.interval = settings.validated().maxInterval();
     this.allowsGaps = settings.allowsGaps();
   }
 

@@ -25,7 +25,7 @@ public final class CommitterSettings {
   private CommitterSettings(Config config, boolean allowsGaps) {
     this.allowsGaps = allowsGaps;
     this.config = config;
-    this.validated = new CommitterConfig(config);
+    this.validated = CommitterConfig.from(config);
   }
 
   /**
@@ -74,11 +74,8 @@ public final class CommitterSettings {
     return allowsGaps;
   }
 
-  int maxBatch() {
-    return validated.maxBatch();
-  }
-
-  Duration maxInterval() {
-    return validated.maxInterval();
+  /** Returns the values of these settings, which have been checked. */
+  CommitterConfig validated() {
+    return validated;
   }
 }

@@ -170,7 +170,7 @@ public final class Consumer {
                           LOG.warn(
                               "The stream of {} in group {} has failed: {}. The partition waits until its source or its consumer runs again",
                               feed.partition(),
-                              settings.groupId(),
+                              settings.validated().groupId(),
                               failure.toString());
                         }
                       });
@@ -214,7 +214,7 @@ public final class Consumer {
    */
   static Source<PartitionFeed, Control> partitionFeeds(
       ConsumerSettings<?, ?> settings, Subscription subscription, CommitMode commitMode) {
-    boolean hasNoGroup = settings.groupId().isEmpty();
+    boolean hasNoGroup = settings.validated().groupId().isEmpty();
     if (hasNoGroup
         && (commitMode != CommitMode.NONE || subscription instanceof Subscription.Topics)) {
       throw new IllegalArgumentException(
@@ -250,7 +250,7 @@ public final class Consumer {
                             subscription,
                             commitMode,
                             queue,
-                            new FetchMemoryLimiter(settings.bufferMemory()),
+                            new FetchMemoryLimiter(settings.validated().bufferMemory()),
                             terminated))));
     actor.whenComplete(
         (ref, failure) -> {

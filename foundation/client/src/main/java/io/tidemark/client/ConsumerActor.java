@@ -224,7 +224,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     context.setLoggerName(ConsumerActor.class);
     this.setup = setup;
     ConsumerSettings<?, ?> settings = setup.settings();
-    this.groupId = settings.groupId();
+    this.groupId = settings.validated().groupId();
     this.listenerExecutor = settings.client().pool().newOrderedLane();
     this.awaitsCommits = setup.commitMode() != CommitMode.NONE;
     this.metadataAdapter = context.messageAdapter(TopicDescribed.class, MetadataReceived::new);
@@ -240,10 +240,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             groupId,
             topics.isEmpty() ? "" : settings.client().newInstanceId().toString(),
             topics,
-            settings.heartbeatIntervalMs(),
-            settings.sessionTimeoutMs(),
-            settings.drainTimeoutMs(),
-            settings.commitTimeoutMs());
+            settings.validated().heartbeatIntervalMs(),
+            settings.validated().sessionTimeoutMs(),
+            settings.validated().drainTimeoutMs(),
+            settings.validated().commitTimeoutMs());
     this.member =
         setup.commitMode() == CommitMode.BY_TRANSACTIONS
             ? GroupMemberCore.transactional(memberSettings)
@@ -428,7 +428,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
           .error(
               "Consumer of {}{} stopped because its stream failed: {}. {}",
               describe(setup.subscription()),
-              isGroupUsed ? " in group " + setup.settings().groupId() : "",
+              isGroupUsed ? " in group " + setup.settings().validated().groupId() : "",
               ended.failure().toString(),
               ended.failure() instanceof SerializationException
                   ? "To get past such records, set tidemark.consumer.bad-records"
@@ -449,7 +449,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
    */
   private boolean awaitsLastCommit() {
     long maxWaitMs =
-        pendingCommits.isEmpty() ? LAST_COMMIT_DELAY.toMillis() : setup.settings().drainTimeoutMs();
+        pendingCommits.isEmpty()
+            ? LAST_COMMIT_DELAY.toMillis()
+            : setup.settings().validated().drainTimeoutMs();
     return streamFailedAt >= 0 && now() - streamFailedAt < Duration.ofMillis(maxWaitMs).toNanos();
   }
 
@@ -617,7 +619,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     // A listener that blocks must not keep the partition from the other members.
     listenerDone
         .completeOnTimeout(
-            Done.getInstance(), setup.settings().drainTimeoutMs(), TimeUnit.MILLISECONDS)
+            Done.getInstance(),
+            setup.settings().validated().drainTimeoutMs(),
+            TimeUnit.MILLISECONDS)
         .thenRun(() -> self.tell(new FeedEnded(partition, feed)));
   }
 

@@ -86,7 +86,7 @@ record ConsumerHandle(
                 result.completeExceptionally(
                     new GroupException(
                         ErrorCode.CLIENT_CLOSED,
-                        settings.groupId(),
+                        settings.validated().groupId(),
                         "the consumer has already stopped; commit offsets before it stops,"
                             + " and within restartOnFailures"));
               }
@@ -96,7 +96,7 @@ record ConsumerHandle(
         .pool()
         .deliver(
             result.orTimeout(
-                settings.commitTimeoutMs() + TIMEOUT_MARGIN_MS, TimeUnit.MILLISECONDS));
+                settings.validated().commitTimeoutMs() + TIMEOUT_MARGIN_MS, TimeUnit.MILLISECONDS));
   }
 
   /**

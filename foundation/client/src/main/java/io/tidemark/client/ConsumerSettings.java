@@ -66,7 +66,7 @@ public final class ConsumerSettings<K, V> {
     this.valueDeserializer = valueDeserializer;
     this.config = config;
     this.listener = listener;
-    this.validated = new ConsumerConfig(config);
+    this.validated = ConsumerConfig.from(config);
     this.offsetReset = OffsetReset.valueOf(validated.offsetReset().toUpperCase(Locale.ROOT));
     this.badRecords =
         BadRecords.valueOf(validated.badRecords().toUpperCase(Locale.ROOT).replace('-', '_'));
@@ -240,8 +240,9 @@ public final class ConsumerSettings<K, V> {
         Objects.requireNonNull(level, "isolation-level").name().toLowerCase(Locale.ROOT));
   }
 
-  IsolationLevel isolation() {
-    return validated.isolation();
+  /** Returns the values of these settings, which have been checked. */
+  ConsumerConfig validated() {
+    return validated;
   }
 
   TidemarkClient client() {
@@ -260,14 +261,6 @@ public final class ConsumerSettings<K, V> {
     return listener;
   }
 
-  String groupId() {
-    return validated.groupId();
-  }
-
-  String rack() {
-    return validated.rack();
-  }
-
   OffsetReset offsetReset() {
     return offsetReset;
   }
@@ -276,39 +269,11 @@ public final class ConsumerSettings<K, V> {
     return badRecords;
   }
 
-  String deadLetterTopic() {
-    return validated.deadLetterTopic();
-  }
-
   /**
    * Returns the maximum size of one fetch. It is capped at the transport's frame size, because a
    * larger response would never arrive.
    */
   int fetchMaxBytes() {
     return Math.min(validated.fetchMaxBytes(), client.maxBatchBytes());
-  }
-
-  int prefetch() {
-    return validated.prefetch();
-  }
-
-  long bufferMemory() {
-    return validated.bufferMemory();
-  }
-
-  int heartbeatIntervalMs() {
-    return validated.heartbeatIntervalMs();
-  }
-
-  int sessionTimeoutMs() {
-    return validated.sessionTimeoutMs();
-  }
-
-  int drainTimeoutMs() {
-    return validated.drainTimeoutMs();
-  }
-
-  int commitTimeoutMs() {
-    return validated.commitTimeoutMs();
   }
 }

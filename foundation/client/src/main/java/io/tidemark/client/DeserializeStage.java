@@ -151,7 +151,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
       switch (settings.badRecords()) {
         case SKIP -> badRecords.logSkipped(failure);
         case DEAD_LETTER -> {
-          if (record.topic().equals(settings.deadLetterTopic())) {
+          if (record.topic().equals(settings.validated().deadLetterTopic())) {
             // The record comes from the dead-letter topic itself. A copy would be read and copied
             // again and again, until the disk is full.
             badRecords.logSkipped(failure);

@@ -71,7 +71,7 @@ final class InitialGroupOffsets {
               }
               LOG.warn(
                   "consumer group '{}' is waiting: {}; it keeps trying",
-                  settings.groupId(),
+                  settings.validated().groupId(),
                   failure.getMessage());
               return Patterns.after(
                   BACKOFF, client.system(), () -> resolve(topic, topicId, isStopped));
@@ -88,7 +88,7 @@ final class InitialGroupOffsets {
   private CompletionStage<Map<Integer, Long>> fetchOrInitializeOffsets(String topic, UUID topicId) {
     return client
         .groupCoordinators()
-        .fetchCommittedOffsets(settings.groupId())
+        .fetchCommittedOffsets(settings.validated().groupId())
         .thenCompose(
             committed -> {
               Map<Integer, Long> offsets =
@@ -115,7 +115,9 @@ final class InitialGroupOffsets {
     return client
         .describeTopic(topic)
         .thenCompose(described -> fetchEndOffsets(topic, topicId, described))
-        .thenApply(endOffsets -> CommitOffsets.ofInitialOffsets(settings.groupId(), endOffsets))
+        .thenApply(
+            endOffsets ->
+                CommitOffsets.ofInitialOffsets(settings.validated().groupId(), endOffsets))
         .thenCompose(commit -> client.groupCoordinators().send(commit, GroupResponse.Done.class));
   }
 
@@ -131,7 +133,7 @@ final class InitialGroupOffsets {
 
   private CompletionStage<CommittedOffset> fetchEndOffset(String topic, PartitionId partition) {
     return client
-        .reader(topic, partition.partition(), settings.isolation())
+        .reader(topic, partition.partition(), settings.validated().isolation())
         .thenCompose(reader -> reader.latest().whenComplete((endOffset, failure) -> reader.stop()))
         .thenApply(endOffset -> new CommittedOffset(partition, endOffset, -1));
   }

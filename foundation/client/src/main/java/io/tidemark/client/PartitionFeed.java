@@ -273,7 +273,11 @@ final class PartitionFeed {
     }
     return Source.completionStageSource(
             client
-                .retryingReader(partition, assignedTopicId, settings.rack(), settings.isolation())
+                .retryingReader(
+                    partition,
+                    assignedTopicId,
+                    settings.validated().rack(),
+                    settings.validated().isolation())
                 .thenApply(this::fetchSource))
         .mapMaterializedValue(ignored -> notUsed());
   }
@@ -288,7 +292,7 @@ final class PartitionFeed {
                     from -> fetchNext(reader, from, materialization).thenApply(Optional::of)))
         .filter(Optional::isPresent)
         .map(Optional::get)
-        .buffer(settings.prefetch(), OverflowStrategy.backpressure())
+        .buffer(settings.validated().prefetch(), OverflowStrategy.backpressure())
         .watchTermination(
             (ignored, done) -> {
               ForeignStages.detach(done)
@@ -407,7 +411,7 @@ final class PartitionFeed {
                     from.lastEpoch(),
                     materialization
                         .memoryShare()
-                        .nextFetchBytes(fetchMaxBytes, settings.prefetch() + 1)))
+                        .nextFetchBytes(fetchMaxBytes, settings.validated().prefetch() + 1)))
         .handle(
             (fetchResult, failure) -> {
               if (failure != null) {

@@ -51,7 +51,7 @@ public final class Producer<K, V> {
     this.settings = settings;
     this.sender = new RecordSender<>(settings);
     this.transactionRunner =
-        settings.transactionalId().isEmpty() ? null : new TransactionRunner(settings);
+        settings.validated().transactionalId().isEmpty() ? null : new TransactionRunner(settings);
   }
 
   /**
@@ -117,7 +117,7 @@ public final class Producer<K, V> {
                     sender.sendWhenBufferHasRoom(message.record(), null, null),
                     it -> new InFlight<>(message, it)))
         .mapAsync(
-            settings.parallelism(),
+            settings.validated().parallelism(),
             sent ->
                 mapWithoutWrapping(
                     sent.result(), written -> new Result<>(written, sent.message())));

@@ -4,7 +4,6 @@ import akka.annotation.ApiMayChange;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.client.internal.KeyValueSerialization;
-import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
 import io.tidemark.client.internal.producer.ProducerConfig;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
@@ -44,7 +43,7 @@ public final class ProducerSettings<K, V> {
     this.keySerializer = keySerializer;
     this.valueSerializer = valueSerializer;
     this.config = config;
-    this.validated = new ProducerConfig(config);
+    this.validated = ProducerConfig.from(config);
   }
 
   /**
@@ -90,7 +89,7 @@ public final class ProducerSettings<K, V> {
         KeyValueSerialization.serialize(
             RecordPart.VALUE, valueSerializer(), topic, partition, record.value());
     int bytes = RecordBatchBuilder.maxBytesForRecord(key, value, record.headers());
-    if (bytes > bufferMemory()) {
+    if (bytes > validated.bufferMemory()) {
       throw recordTooLargeException(record, bytes);
     }
     return new ProducerRecord<>(topic, partition, record.timestamp(), key, value, record.headers());
@@ -103,7 +102,7 @@ public final class ProducerSettings<K, V> {
         record.partition(),
         false,
         "the record needs %s bytes, but tidemark.producer.buffer-memory is only %s"
-            .formatted(bytes, bufferMemory()));
+            .formatted(bytes, validated.bufferMemory()));
   }
 
   /**
@@ -222,16 +221,9 @@ public final class ProducerSettings<K, V> {
     return with("eos-commit-interval", interval);
   }
 
-  String transactionalId() {
-    return validated.transactionalId();
-  }
-
-  int transactionTimeoutMs() {
-    return validated.transactionTimeoutMs();
-  }
-
-  Duration commitInterval() {
-    return validated.commitInterval();
+  /** Returns the values of these settings, which have been checked. */
+  ProducerConfig validated() {
+    return validated;
   }
 
   TidemarkClient client() {
@@ -244,17 +236,5 @@ public final class ProducerSettings<K, V> {
 
   Serializer<V> valueSerializer() {
     return valueSerializer;
-  }
-
-  ProducerCoreSettings coreSettings() {
-    return validated.core();
-  }
-
-  long bufferMemory() {
-    return validated.bufferMemory();
-  }
-
-  int parallelism() {
-    return validated.parallelism();
   }
 }

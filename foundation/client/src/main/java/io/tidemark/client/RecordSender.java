@@ -74,7 +74,7 @@ final class RecordSender<K, V> {
     this.client = settings.client();
     this.clock = ProducerClock.get(client.system());
     this.completionQueue = client.pool().newLane();
-    this.memory = new ProducerMemoryLimiter(settings.bufferMemory());
+    this.memory = new ProducerMemoryLimiter(settings.validated().bufferMemory());
   }
 
   /**
@@ -203,7 +203,7 @@ final class RecordSender<K, V> {
     try {
       if (transaction != null) {
         transaction.add(writerFor(record.topic()), outgoing);
-      } else if (settings.transactionalId().isEmpty()) {
+      } else if (settings.validated().transactionalId().isEmpty()) {
         writerFor(record.topic()).add(outgoing);
       } else {
         throw invalidRequestException(
@@ -237,7 +237,7 @@ final class RecordSender<K, V> {
     return new TopicWriter(
         sendQueue,
         results,
-        client.startProducer(name, sendQueue, results, settings.coreSettings(), memory));
+        client.startProducer(name, sendQueue, results, settings.validated().core(), memory));
   }
 
   /** Returns why a producer cannot write to a topic of this name, or null if the name is valid. */

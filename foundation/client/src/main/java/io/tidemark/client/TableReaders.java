@@ -62,7 +62,7 @@ final class TableReaders<K, V> {
         .retryingReader(
             new TopicPartition(topic, partition),
             topicId,
-            settings.rack(),
+            settings.validated().rack(),
             IsolationLevel.READ_COMMITTED);
   }
 
@@ -84,7 +84,8 @@ final class TableReaders<K, V> {
    * memory, because all partitions fetch concurrently.
    */
   CompletionStage<FetchResult> fetch(int partition, ReadPosition from) {
-    long share = Math.max(MIN_FETCH_BYTES, settings.bufferMemory() / recordReaders.size());
+    long share =
+        Math.max(MIN_FETCH_BYTES, settings.validated().bufferMemory() / recordReaders.size());
     int bytes = (int) Math.min(share, settings.fetchMaxBytes());
     return recordReaders
         .get(partition)

@@ -148,9 +148,9 @@ public final class TidemarkClient {
     SettingNameValidator.check(config);
     SecuritySettings.from(config);
     apiTimeout(config);
-    new ProducerConfig(config.getConfig(ProducerConfig.CONFIG_PATH));
-    new ConsumerConfig(config.getConfig(ConsumerConfig.CONFIG_PATH));
-    new CommitterConfig(config.getConfig(CommitterConfig.CONFIG_PATH));
+    ProducerConfig.from(config.getConfig(ProducerConfig.CONFIG_PATH));
+    ConsumerConfig.from(config.getConfig(ConsumerConfig.CONFIG_PATH));
+    CommitterConfig.from(config.getConfig(CommitterConfig.CONFIG_PATH));
   }
 
   private static Duration apiTimeout(Config config) {

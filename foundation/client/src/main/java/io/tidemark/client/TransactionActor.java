@@ -81,7 +81,7 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
     this.nodes = settings.client().nodes();
     TransactionalProducer uninitializedProducer =
         new TransactionalProducer(
-            settings.transactionalId(),
+            settings.validated().transactionalId(),
             /* producerId= */ -1,
             /* epoch= */ (short) -1,
             /* legacy= */ false);
@@ -92,10 +92,10 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
         new TransactionCore(
             new TransactionRequest.InitProducer(
                 uninitializedProducer,
-                settings.transactionTimeoutMs(),
+                settings.validated().transactionTimeoutMs(),
                 settings.client().newInstanceId(),
                 owner),
-            settings.coreSettings());
+            settings.validated().core());
 
     this.metadataAdapter = context.messageAdapter(TopicDescribed.class, MetadataReceived::new);
     this.transactionResponseAdapter =

@@ -37,7 +37,7 @@ final class TransactionRunner {
   private boolean closed;
 
   TransactionRunner(ProducerSettings<?, ?> settings) {
-    this.transactionalId = settings.transactionalId();
+    this.transactionalId = settings.validated().transactionalId();
     this.nodes = settings.client().nodes();
     this.actor =
         settings

@@ -145,7 +145,8 @@ public final class Transactional {
         settings
             .withTransactionalId(transactionalId)
             .withTransactionTimeout(
-                Duration.ofMillis(Math.min(MAX_TIMEOUT_MS, settings.transactionTimeoutMs())));
+                Duration.ofMillis(
+                    Math.min(MAX_TIMEOUT_MS, settings.validated().transactionTimeoutMs())));
     return Flow.fromMaterializer(
             (materializer, attributes) -> {
               Producer<ByteBuffer, ByteBuffer> producer =
@@ -158,10 +159,11 @@ public final class Transactional {
                         return Serialized.of(envelope, producerSettings);
                       })
                   .groupedWeightedWithin(
-                      Math.max(1, producerSettings.bufferMemory() / TRANSACTIONS_PER_BUFFER),
-                      producerSettings.parallelism(),
+                      Math.max(
+                          1, producerSettings.validated().bufferMemory() / TRANSACTIONS_PER_BUFFER),
+                      producerSettings.validated().parallelism(),
                       Serialized::bytes,
-                      producerSettings.commitInterval())
+                      producerSettings.validated().commitInterval())
                   .mapAsync(1, envelopes -> commit(producer, envelopes, materializer))
                   .mapConcat(committed -> committed)
                   .map(Serialized::envelope)

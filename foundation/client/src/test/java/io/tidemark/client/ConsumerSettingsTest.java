@@ -26,17 +26,17 @@ class ConsumerSettingsTest {
 
   private static List<Object> all(ConsumerSettings<?, ?> settings) {
     return List.of(
-        settings.groupId(),
-        settings.rack(),
+        settings.validated().groupId(),
+        settings.validated().rack(),
         settings.offsetReset(),
         settings.badRecords(),
-        settings.deadLetterTopic(),
-        settings.prefetch(),
-        settings.bufferMemory(),
-        settings.heartbeatIntervalMs(),
-        settings.sessionTimeoutMs(),
-        settings.drainTimeoutMs(),
-        settings.commitTimeoutMs());
+        settings.validated().deadLetterTopic(),
+        settings.validated().prefetch(),
+        settings.validated().bufferMemory(),
+        settings.validated().heartbeatIntervalMs(),
+        settings.validated().sessionTimeoutMs(),
+        settings.validated().drainTimeoutMs(),
+        settings.validated().commitTimeoutMs());
   }
 
   @Test

@@ -11,17 +11,16 @@ import java.time.Duration;
  * The validated settings under {@code tidemark.producer}. Unlike the public {@code
  * ProducerSettings}, they can be read and checked before a client exists.
  */
-public final class ProducerConfig {
+public record ProducerConfig(
+    ProducerCoreSettings core,
+    long bufferMemory,
+    int parallelism,
+    String transactionalId,
+    int transactionTimeoutMs,
+    Duration commitInterval) {
   public static final String CONFIG_PATH = "tidemark.producer";
 
   private static final String PATH = CONFIG_PATH + ".";
-
-  private final ProducerCoreSettings core;
-  private final long bufferMemory;
-  private final int parallelism;
-  private final String transactionalId;
-  private final int transactionTimeoutMs;
-  private final Duration commitInterval;
 
   /**
    * Reads and validates a producer's settings.
@@ -29,17 +28,17 @@ public final class ProducerConfig {
    * @param config the settings below {@link #CONFIG_PATH}
    * @throws IllegalArgumentException when a setting is wrong
    */
-  public ProducerConfig(Config config) {
+  public static ProducerConfig from(Config config) {
     SettingsReader reader = new SettingsReader(config.atPath(CONFIG_PATH));
-    this.core = ProducerCoreSettings.from(reader, PATH);
-    this.bufferMemory = reader.getBytes(PATH + "buffer-memory", core.batchBytes(), 1L << 40);
-    this.parallelism = reader.getInt(PATH + "parallelism", 1, 1_000_000);
-    this.transactionalId = reader.getString(PATH + "transactional-id");
-    this.transactionTimeoutMs =
+    ProducerCoreSettings core = ProducerCoreSettings.from(reader, PATH);
+    long bufferMemory = reader.getBytes(PATH + "buffer-memory", core.batchBytes(), 1L << 40);
+    int parallelism = reader.getInt(PATH + "parallelism", 1, 1_000_000);
+    String transactionalId = reader.getString(PATH + "transactional-id");
+    int transactionTimeoutMs =
         (int)
             reader.getMillis(
                 PATH + "transaction-timeout", Duration.ofMillis(100), Duration.ofMinutes(15));
-    this.commitInterval =
+    Duration commitInterval =
         Duration.ofMillis(
             reader.getMillis(
                 PATH + "eos-commit-interval", Duration.ofMillis(1), Duration.ofMinutes(1)));
@@ -53,29 +52,7 @@ public final class ProducerConfig {
       throw new IllegalArgumentException(
           PATH + "transactional-id is set, so acks must be all, and not " + core.acks());
     }
-  }
-
-  public ProducerCoreSettings core() {
-    return core;
-  }
-
-  public long bufferMemory() {
-    return bufferMemory;
-  }
-
-  public int parallelism() {
-    return parallelism;
-  }
-
-  public String transactionalId() {
-    return transactionalId;
-  }
-
-  public int transactionTimeoutMs() {
-    return transactionTimeoutMs;
-  }
-
-  public Duration commitInterval() {
-    return commitInterval;
+    return new ProducerConfig(
+        core, bufferMemory, parallelism, transactionalId, transactionTimeoutMs, commitInterval);
   }
 }
