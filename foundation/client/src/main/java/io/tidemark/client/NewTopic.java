@@ -82,7 +82,8 @@ public record NewTopic(
             replicationFactor,
             configs,
             assignment,
-            validateOnly);
+            validateOnly,
+            /* wantedReplicas= */ 0);
     return replicationFactor == DEFAULT_REPLICAS
         ? request.withReplicas(0, ReplicaCount.MIN_FAULT_TOLERANT)
         : request;

@@ -261,7 +261,7 @@ class BitFlipTest {
           .as(context + ": ends at " + highest)
           .isGreaterThanOrEqualTo(lastGroupBegins.get(id));
       assertTrue(
-          reported || logs.truncatedBytesByLog().containsKey(id),
+          reported || logs.log(id).truncatedBytes() > 0,
           context + ": not reported, ends at " + highest);
       return Outcome.TRUNCATED;
     } catch (DamagedLogException e) {

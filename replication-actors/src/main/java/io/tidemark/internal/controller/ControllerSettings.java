@@ -30,7 +30,13 @@ public record ControllerSettings(
   public static final Duration NEVER = Duration.ofDays(36_500);
 
   public static final ControllerSettings DEFAULT =
-      new ControllerSettings(Duration.ofSeconds(2), 10_000, Duration.ofSeconds(30), Map.of());
+      new ControllerSettings(
+          Duration.ofSeconds(2),
+          10_000,
+          Duration.ofSeconds(30),
+          Map.of(),
+          HealingSettings.DEFAULT,
+          /* raiseFeatureLevelAfter= */ NEVER);
 
   public ControllerSettings {
     topicDefaults = Map.copyOf(topicDefaults);
@@ -43,23 +49,5 @@ public record ControllerSettings(
       throw new IllegalArgumentException(
           "maxPendingReplies = " + maxPendingReplies + "; allowed: from 1");
     }
-  }
-
-  /**
-   * Creates settings with the default delays for self-healing, in which the feature level is never
-   * raised automatically.
-   */
-  public ControllerSettings(
-      Duration sessionTimeout,
-      int maxPendingReplies,
-      Duration leaderBalanceInterval,
-      Map<String, String> topicDefaults) {
-    this(
-        sessionTimeout,
-        maxPendingReplies,
-        leaderBalanceInterval,
-        topicDefaults,
-        HealingSettings.DEFAULT,
-        NEVER);
   }
 }

@@ -24,25 +24,4 @@ public record ReplicaStatus(
     boolean damaged,
     CompactionStatus compaction,
     boolean aheadOfLeader,
-    ArchiveStatus archive) {
-  /** Creates the status of a replica that is not compacted, and has no failing upload. */
-  public ReplicaStatus(
-      PartitionId partition,
-      long startOffset,
-      long endOffset,
-      long highWatermark,
-      @Nullable String failure,
-      boolean damaged) {
-    this(
-        partition,
-        startOffset,
-        endOffset,
-        highWatermark,
-        /* bytes= */ 0,
-        failure,
-        damaged,
-        CompactionStatus.NONE,
-        /* aheadOfLeader= */ false,
-        ArchiveStatus.NONE);
-  }
-}
+    ArchiveStatus archive) {}

@@ -69,32 +69,6 @@ public record ReplicaSettings(
           /* flushTimeMaxMs= */ 5_000);
 
   /**
-   * Creates settings that do not detect slow disks, so that a slow follower leaves the ISR only
-   * after the maximum lag time.
-   */
-  public ReplicaSettings(
-      int fetchMaxBytes,
-      int fetchMaxWaitMs,
-      int fetchMinBytes,
-      long lagTimeMaxMs,
-      long requestTimeoutMs,
-      long retryBackoffMs,
-      int pendingMaxBytes,
-      long retentionCheckMs) {
-    this(
-        fetchMaxBytes,
-        fetchMaxWaitMs,
-        fetchMinBytes,
-        lagTimeMaxMs,
-        requestTimeoutMs,
-        retryBackoffMs,
-        pendingMaxBytes,
-        retentionCheckMs,
-        Integer.MAX_VALUE,
-        Integer.MAX_VALUE);
-  }
-
-  /**
    * Returns how long the fetch of an idle follower may wait at the leader. It is much shorter than
    * the lag time, so that the follower does not seem to lag.
    */

@@ -79,7 +79,20 @@ class BrokerCoreTest {
     return new MetadataRecord.PartitionChanged(
         partition,
         new PartitionState(
-            List.of(SELF), isr, elr, leader, epoch, epoch, false, List.of(), List.of(), offline));
+            List.of(SELF),
+            isr,
+            elr,
+            leader,
+            epoch,
+            epoch,
+            false,
+            List.of(),
+            List.of(),
+            offline,
+            /* uncleanEpoch= */ 0,
+            /* pinned= */ false,
+            /* lastKnownElr= */ List.of(),
+            /* provisional= */ false));
   }
 
   private static BrokerInput diskBusyFor(long nanos) {

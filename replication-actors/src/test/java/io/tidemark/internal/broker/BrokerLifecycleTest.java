@@ -73,7 +73,8 @@ class BrokerLifecycleTest {
             /* metadataOffset= */ 7,
             /* wantShutdown= */ false,
             /* loaded= */ List.of(),
-            ClockReading.NONE),
+            ClockReading.NONE,
+            /* calling= */ List.of()),
         nextRequest(0).request());
     assertEquals(Phase.ALIVE, broker.phase());
   }
@@ -157,7 +158,8 @@ class BrokerLifecycleTest {
             /* metadataOffset= */ 7,
             /* wantShutdown= */ true,
             /* loaded= */ List.of(),
-            ClockReading.NONE),
+            ClockReading.NONE,
+            /* calling= */ List.of()),
         wanting.request());
     assertEquals(Phase.SHUTTING_DOWN, broker.phase());
     respond(

@@ -11,6 +11,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.controller.decision.ControllerInput.Activated;
 import io.tidemark.internal.controller.decision.ControllerInput.Deactivated;
+import io.tidemark.internal.controller.healing.HealingSettings;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ClockReading;
@@ -221,7 +222,9 @@ class ControllerCoreTest {
                 Duration.ofSeconds(2),
                 /* maxPendingReplies= */ 2,
                 Duration.ofSeconds(30),
-                Map.of()));
+                Map.of(),
+                HealingSettings.DEFAULT,
+                /* raiseFeatureLevelAfter= */ ControllerSettings.NEVER));
     controller.start(1);
     controller.holdCommits();
     controller.submit(new InitProducerId());
@@ -447,7 +450,8 @@ class ControllerCoreTest {
         offset,
         /* wantShutdown= */ false,
         /* loaded= */ List.of(),
-        ClockReading.NONE);
+        ClockReading.NONE,
+        /* calling= */ List.of());
   }
 
   private static HeartbeatAnswered heartbeatResponse(boolean fenced, boolean mayStop) {

@@ -15,6 +15,7 @@ import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
 import io.tidemark.internal.controller.decision.ControllerInput.RequestReceived;
 import io.tidemark.internal.controller.decision.ControllerInput.Tick;
 import io.tidemark.internal.controller.decision.MetadataDecision;
+import io.tidemark.internal.controller.healing.HealingSettings;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.placement.ReassignmentPlanner;
 import io.tidemark.internal.format.Voter;
@@ -95,7 +96,9 @@ public final class ControllerFixture {
         settings.sessionTimeout(),
         settings.maxPendingReplies(),
         settings.leaderBalanceInterval(),
-        Map.of(TopicConfig.RETENTION_TIME, "36500 d"));
+        Map.of(TopicConfig.RETENTION_TIME, "36500 d"),
+        HealingSettings.DEFAULT,
+        /* raiseFeatureLevelAfter= */ ControllerSettings.NEVER);
   }
 
   public ControllerFixture(ControllerSettings settings) {
@@ -394,7 +397,8 @@ public final class ControllerFixture {
                 image.nextOffset(),
                 /* wantShutdown= */ false,
                 /* loaded= */ List.of(),
-                ClockReading.NONE));
+                ClockReading.NONE,
+                /* calling= */ List.of()));
   }
 
   public HeartbeatAnswered requestShutdown(int id) {
@@ -406,7 +410,8 @@ public final class ControllerFixture {
                 image.nextOffset(),
                 /* wantShutdown= */ true,
                 /* loaded= */ List.of(),
-                ClockReading.NONE));
+                ClockReading.NONE,
+                /* calling= */ List.of()));
   }
 
   public void reportCrash(int id) {

@@ -41,7 +41,8 @@ class AdministrationTest {
         replicas.size(),
         Map.of(),
         List.of(replicas),
-        validateOnly);
+        validateOnly,
+        /* wantedReplicas= */ 0);
   }
 
   private void succeeds(ControllerRequest request) {

@@ -101,7 +101,11 @@ class MetadataRecordCodecTest {
                   /* recovering= */ true,
                   List.of(2),
                   List.of(3),
-                  List.of(2))),
+                  List.of(2),
+                  /* uncleanEpoch= */ 4,
+                  /* pinned= */ false,
+                  /* lastKnownElr= */ List.of(),
+                  /* provisional= */ false)),
           new MetadataRecord.TopicConfigured(ID, Map.of("retention-time", "1 h")),
           new MetadataRecord.TopicDeleted(ID),
           new MetadataRecord.NodeChanged(

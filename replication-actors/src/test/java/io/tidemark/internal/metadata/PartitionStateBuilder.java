@@ -71,6 +71,10 @@ public final class PartitionStateBuilder {
         /* recovering= */ false,
         /* adding= */ List.of(),
         /* removing= */ List.of(),
-        offline);
+        offline,
+        /* uncleanEpoch= */ 0,
+        /* pinned= */ false,
+        /* lastKnownElr= */ List.of(),
+        /* provisional= */ false);
   }
 }

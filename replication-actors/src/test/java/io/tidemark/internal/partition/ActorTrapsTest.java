@@ -19,13 +19,13 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.partition.actor.LocalReplicas;
 import io.tidemark.internal.partition.actor.PartitionReplica;
 import io.tidemark.internal.partition.actor.ThreadSafeThrottle;
 import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.partition.model.PartitionView.Peer;
 import io.tidemark.internal.partition.model.ReplicaNotice;
-import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
@@ -141,9 +141,9 @@ class ActorTrapsTest {
                 state,
                 10,
                 "",
-                ReplicaTopicConfig.keepingAll(1, 1 << 20),
-                Map.of(
-                    PEER, new Peer(/* brokerEpoch= */ 20, /* eligible= */ true, /* rack= */ "")))));
+                ScenarioTopics.keepingAll(1, 1 << 20),
+                Map.of(PEER, new Peer(/* brokerEpoch= */ 20, /* eligible= */ true, /* rack= */ "")),
+                TopicRestoreState.NONE)));
   }
 
   private void lead(int epoch, Integer... isr) {
@@ -200,7 +200,10 @@ class ActorTrapsTest {
                     /* directoryId= */ null,
                     offset,
                     /* logStartOffset= */ 0,
-                    /* highWatermark= */ Long.MAX_VALUE),
+                    /* highWatermark= */ Long.MAX_VALUE,
+                    /* parked= */ false,
+                    /* hasWaitingConsumers= */ false,
+                    /* offsetsOnly= */ false),
                 PARTITION,
                 epoch,
                 offset,

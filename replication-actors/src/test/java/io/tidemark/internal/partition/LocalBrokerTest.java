@@ -14,13 +14,13 @@ import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.actor.LocalBroker;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.partition.actor.LocalReplicas;
 import io.tidemark.internal.partition.actor.LogAccess;
 import io.tidemark.internal.partition.actor.LogTailCache;
 import io.tidemark.internal.partition.actor.PartitionReplica;
 import io.tidemark.internal.partition.actor.ThreadSafeThrottle;
 import io.tidemark.internal.partition.model.PartitionView;
-import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -131,8 +131,9 @@ class LocalBrokerTest {
                 new PartitionState(self, self, List.of(), SELF, epoch, epoch, false),
                 10,
                 "",
-                ReplicaTopicConfig.keepingAll(1, 1 << 20),
-                Map.of())));
+                ScenarioTopics.keepingAll(1, 1 << 20),
+                Map.of(),
+                TopicRestoreState.NONE)));
   }
 
   private static FetchRequest fetch(long offset) {

@@ -27,7 +27,6 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.log.compaction.CompactionSizes;
 import io.tidemark.internal.partition.model.ReplicaInput;
-import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import io.tidemark.internal.protocol.replica.CompactResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -377,7 +376,7 @@ class LogCompactorTest {
   void switching_the_cleanup_policy_to_delete_aborts_the_compaction_and_keeps_all_records() {
     long token = sweeping();
 
-    partition.scenario.withTopicConfig(ReplicaTopicConfig.keepingAll(1, 1 << 20)).sendViews();
+    partition.scenario.withTopicConfig(ScenarioTopics.keepingAll(1, 1 << 20)).sendViews();
     partition.advanceMs(DAY);
 
     assertEquals(ErrorCode.INVALID_CONFIG, partition.scenario.compactResponse(token).error());

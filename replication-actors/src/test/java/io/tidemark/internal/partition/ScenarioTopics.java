@@ -1,9 +1,10 @@
 package io.tidemark.internal.partition;
 
+import io.tidemark.internal.metadata.TimestampRules;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 
 /** Topic settings that several scenarios share. */
-final class ScenarioTopics {
+public final class ScenarioTopics {
   /** An internal topic without retention limits, whose leader pushes records to its followers. */
   static final ReplicaTopicConfig INTERNAL =
       new ReplicaTopicConfig(
@@ -11,8 +12,21 @@ final class ScenarioTopics {
           /* maxBatchBytes= */ 1 << 20,
           ReplicaTopicConfig.UNLIMITED,
           ReplicaTopicConfig.UNLIMITED,
-          ReplicaTopicConfig.UNLIMITED,
-          /* internal= */ true);
+          TimestampRules.withFutureLimit(ReplicaTopicConfig.UNLIMITED),
+          /* internal= */ true,
+          /* compaction= */ null);
 
   private ScenarioTopics() {}
+
+  /** Creates the settings of a topic without retention limits. */
+  public static ReplicaTopicConfig keepingAll(int minInsyncReplicas, int maxBatchBytes) {
+    return new ReplicaTopicConfig(
+        minInsyncReplicas,
+        maxBatchBytes,
+        ReplicaTopicConfig.UNLIMITED,
+        ReplicaTopicConfig.UNLIMITED,
+        TimestampRules.withFutureLimit(ReplicaTopicConfig.UNLIMITED),
+        /* internal= */ false,
+        /* compaction= */ null);
+  }
 }

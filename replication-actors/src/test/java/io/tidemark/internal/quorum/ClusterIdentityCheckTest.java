@@ -67,7 +67,8 @@ class ClusterIdentityCheckTest {
         new UUID(9, id),
         address,
         NodeIdentity.hashesOf(voters),
-        end);
+        end,
+        /* registered= */ null);
   }
 
   private ClusterIdentityCheck check() {

@@ -145,7 +145,15 @@ public final class LoneMember {
   public static FetchRequest fetch(int id, UUID directory, int epoch, long offset, int lastEpoch) {
     return new FetchRequest(
         new Fetcher.Follower(
-            id, /* brokerEpoch= */ -1, directory, offset, /* logStartOffset= */ 0, offset),
+            id,
+            /* brokerEpoch= */ -1,
+            directory,
+            offset,
+            /* logStartOffset= */ 0,
+            offset,
+            /* parked= */ false,
+            /* hasWaitingConsumers= */ false,
+            /* offsetsOnly= */ false),
         PartitionId.METADATA,
         epoch,
         offset,

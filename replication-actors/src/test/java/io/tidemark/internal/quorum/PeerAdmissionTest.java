@@ -31,7 +31,8 @@ class PeerAdmissionTest {
         new UUID(id, 0),
         address,
         NodeIdentity.hashesOf(voters),
-        /* endOffset= */ 100);
+        /* endOffset= */ 100,
+        /* registered= */ null);
   }
 
   private static NodeIdentity clientOf(UUID clusterId) {

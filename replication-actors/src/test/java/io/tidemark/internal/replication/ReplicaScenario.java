@@ -8,9 +8,11 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.log.compaction.CompactionStepResult;
 import io.tidemark.internal.log.compaction.LogCompactor;
+import io.tidemark.internal.metadata.TimestampRules;
 import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.partition.ScenarioReplica;
+import io.tidemark.internal.partition.ScenarioTopics;
 import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.partition.model.PartitionView.Peer;
 import io.tidemark.internal.partition.model.ReplicaInput;
@@ -101,7 +103,7 @@ public final class ReplicaScenario {
   private final Map<List<Integer>, Requester> fetchesForPushes = new HashMap<>();
   private final ReplicaSettings settings;
   private PartitionState state;
-  private ReplicaTopicConfig topic = ReplicaTopicConfig.keepingAll(1, 1 << 20);
+  private ReplicaTopicConfig topic = ScenarioTopics.keepingAll(1, 1 << 20);
   private boolean controllerPaused;
   private boolean disksPaused;
 
@@ -143,7 +145,7 @@ public final class ReplicaScenario {
   }
 
   public ReplicaScenario minInsync(int replicasInSync) {
-    topic = ReplicaTopicConfig.keepingAll(replicasInSync, 1 << 20);
+    topic = ScenarioTopics.keepingAll(replicasInSync, 1 << 20);
     return this;
   }
 
@@ -154,8 +156,9 @@ public final class ReplicaScenario {
             /* maxBatchBytes= */ 1 << 20,
             bytes,
             millis,
-            ReplicaTopicConfig.UNLIMITED,
-            /* internal= */ false);
+            TimestampRules.withFutureLimit(ReplicaTopicConfig.UNLIMITED),
+            /* internal= */ false,
+            /* compaction= */ null);
     return this;
   }
 
@@ -560,7 +563,10 @@ public final class ReplicaScenario {
             /* directoryId= */ null,
             offset,
             replicas.get(follower).startOffset(),
-            /* highWatermark= */ Long.MAX_VALUE),
+            /* highWatermark= */ Long.MAX_VALUE,
+            /* parked= */ false,
+            /* hasWaitingConsumers= */ false,
+            /* offsetsOnly= */ false),
         PARTITION,
         state.leaderEpoch(),
         offset,

@@ -59,6 +59,8 @@ public final class ReplicaSettingsBuilder {
         requestTimeoutMs,
         retryBackoffMs,
         pendingMaxBytes,
-        retentionCheckMs);
+        retentionCheckMs,
+        /* slowFollowerTimeMaxMs= */ Integer.MAX_VALUE,
+        /* flushTimeMaxMs= */ Integer.MAX_VALUE);
   }
 }

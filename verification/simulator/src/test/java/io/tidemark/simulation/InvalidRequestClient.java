@@ -105,7 +105,8 @@ final class InvalidRequestClient {
         metadataOffset,
         /* wantShutdown= */ false,
         /* loaded= */ List.of(),
-        ClockReading.NONE);
+        ClockReading.NONE,
+        /* calling= */ List.of());
   }
 
   private static RegisterBroker registrationWithInvalidPort(int broker, UUID id) {

@@ -160,7 +160,9 @@ final class ProducerClient implements SimProducer.Shell {
   static ProduceRequest copyOf(ProduceRequest sent) {
     ByteBuffer own = ByteBuffer.allocate(sent.batches().remaining());
     own.put(sent.batches().duplicate()).flip();
-    return sent.withBatches(own);
+    return new ProduceRequest(
+            sent.partition(), sent.leaderEpoch(), sent.acks(), own, sent.transaction())
+        .withExpectedOffset(sent.expectedOffset());
   }
 
   private void handleResponse(

@@ -10,6 +10,7 @@ import io.tidemark.internal.coordinator.CoordinatorRuntime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.internal.coordinator.CoordinatorSettings;
 import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.Request;
@@ -61,7 +62,8 @@ public final class SimulatedCoordinatorRuntime {
   SimulatedCoordinatorRuntime(SimulatedBroker broker) {
     this(
         broker,
-        new CoordinatorRuntime(broker.node().id, Services.coordinatorKinds(SETTINGS), 0),
+        new CoordinatorRuntime(
+            broker.node().id, Services.coordinatorKinds(SETTINGS), 0, MemoryBudget.unlimited()),
         UnaryOperator.identity());
   }
 

@@ -13,6 +13,7 @@ import io.tidemark.internal.controller.decision.ControllerInput;
 import io.tidemark.internal.coordinator.CoordinatorRuntime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
 import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.metadata.MetadataBatchCodec;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataSnapshotCodec;
@@ -75,7 +76,8 @@ class RandomDecisionsTest {
   private final Random random = new Random(RandomFields.seed());
   private final ControllerCore controller = new ControllerCore(ControllerSettings.DEFAULT);
   private final CoordinatorRuntime coordinators =
-      new CoordinatorRuntime(1, Services.coordinatorKinds(GroupSettings.DEFAULT), 0);
+      new CoordinatorRuntime(
+          1, Services.coordinatorKinds(GroupSettings.DEFAULT), 0, MemoryBudget.unlimited());
   private final Deque<CoordinatorRuntimeEffect> effects = new ArrayDeque<>();
   private final Map<PartitionId, ByteBuffer> firstBatches = new HashMap<>();
   private final List<Response> responses = new ArrayList<>();
@@ -138,7 +140,13 @@ class RandomDecisionsTest {
             (id, it) ->
                 sendToController(
                     new ControllerRequest.Heartbeat(
-                        id, it.epoch(), image.nextOffset(), false, List.of(), ClockReading.NONE)));
+                        id,
+                        it.epoch(),
+                        image.nextOffset(),
+                        false,
+                        List.of(),
+                        ClockReading.NONE,
+                        /* calling= */ List.of())));
   }
 
   private Response sendToController(ControllerRequest request) {

@@ -46,7 +46,8 @@ public final class StartupIdentity {
             storedIdentity == null ? null : storedIdentity.directoryId(),
             address,
             NodeIdentity.hashesOf(settings.voters()),
-            Long.MAX_VALUE);
+            Long.MAX_VALUE,
+            /* registered= */ null);
     return new ClusterIdentityCheck(self, MetadataImage.EMPTY, Map.of(), false, startsAfterJoin);
   }
 

@@ -23,16 +23,6 @@ public final class CoordinatorRuntime implements CoordinatorCore {
   private final List<CoordinatorKind<?, ?, ?>> kinds;
   private final List<CoordinatorSet<?, ?, ?>> sets = new ArrayList<>();
 
-  /**
-   * Creates a runtime whose coordinators have no memory limit.
-   *
-   * @param kinds the kinds of coordinators to run, each of which needs its own topic
-   * @param firstRequestId must be higher than all earlier request IDs of this process
-   */
-  public CoordinatorRuntime(int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId) {
-    this(self, kinds, firstRequestId, MemoryBudget.unlimited());
-  }
-
   /** Creates a runtime that charges its coordinators' state to the given memory budget. */
   public CoordinatorRuntime(
       int self, List<CoordinatorKind<?, ?, ?>> kinds, long firstRequestId, MemoryBudget memory) {

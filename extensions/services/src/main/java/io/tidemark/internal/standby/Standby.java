@@ -94,25 +94,7 @@ public final class Standby implements CoordinatorCore {
       long sessionTimeoutNanos,
       Supplier<@Nullable String> diskFullReason,
       MemoryBudget memory,
-      CheckpointScheduler.Setup checkpoints) {
-    /** Creates a setup without disk limits, memory limits or checkpoints. */
-    public Setup(
-        int brokerId,
-        PartitionId partition,
-        Function<ReplicatedStateContext, ReplicatedState> stateFactory,
-        Consumer<StandbyStatus> statusListener,
-        long sessionTimeoutNanos) {
-      this(
-          brokerId,
-          partition,
-          stateFactory,
-          statusListener,
-          sessionTimeoutNanos,
-          /* diskFullReason= */ () -> null,
-          MemoryBudget.unlimited(),
-          CheckpointScheduler.Setup.NONE);
-    }
-  }
+      CheckpointScheduler.Setup checkpoints) {}
 
   /**
    * One instance of the state, with the queries that wait for it. A rebuild replaces them together.

@@ -14,6 +14,7 @@ import io.tidemark.internal.coordinator.CounterKind.Sum;
 import io.tidemark.internal.coordinator.group.GroupCoordinatorKind;
 import io.tidemark.internal.coordinator.group.GroupSettings;
 import io.tidemark.internal.coordinator.transaction.TransactionCoordinatorKind;
+import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
@@ -45,7 +46,8 @@ class CoordinatorRuntimeTest {
   private final MemoryReplica replica = new MemoryReplica();
   private final Deque<CoordinatorRuntimeEffect> effects = new ArrayDeque<>();
   private final List<Response> responses = new ArrayList<>();
-  private final CoordinatorRuntime runtime = new CoordinatorRuntime(SELF, kinds(), 0);
+  private final CoordinatorRuntime runtime =
+      new CoordinatorRuntime(SELF, kinds(), 0, MemoryBudget.unlimited());
   private MetadataImage image =
       MetadataImage.EMPTY.apply(
           0, new MetadataRecord.TopicCreated(CounterKind.TOPIC, PARTITION.topicId(), Map.of()));
@@ -230,7 +232,9 @@ class CoordinatorRuntimeTest {
   void two_coordinator_types_with_the_same_topic_are_rejected() {
     assertThrows(
         IllegalArgumentException.class,
-        () -> new CoordinatorRuntime(SELF, List.of(new CounterKind(), new CounterKind()), 0));
+        () ->
+            new CoordinatorRuntime(
+                SELF, List.of(new CounterKind(), new CounterKind()), 0, MemoryBudget.unlimited()));
   }
 
   @ParameterizedTest

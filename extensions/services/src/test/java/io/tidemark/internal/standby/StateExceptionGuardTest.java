@@ -278,7 +278,10 @@ class StateExceptionGuardTest {
               PARTITION,
               it -> new EchoState(),
               status -> {},
-              SessionRequest.SESSION_TIMEOUT_NANOS);
+              SessionRequest.SESSION_TIMEOUT_NANOS,
+              /* diskFullReason= */ () -> null,
+              MemoryBudget.unlimited(),
+              CheckpointScheduler.Setup.NONE);
       var setup =
           new CoordinatorRuntimeActor.Setup(
               /* self= */ 1,
@@ -320,7 +323,10 @@ class StateExceptionGuardTest {
             PARTITION,
             it -> new EchoState(),
             status -> {},
-            SessionRequest.SESSION_TIMEOUT_NANOS);
+            SessionRequest.SESSION_TIMEOUT_NANOS,
+            /* diskFullReason= */ () -> null,
+            MemoryBudget.unlimited(),
+            CheckpointScheduler.Setup.NONE);
 
     assertThat(new Standby(setup, 100).handleResponse(99, Replied.of(0, List.of()))).isEmpty();
   }

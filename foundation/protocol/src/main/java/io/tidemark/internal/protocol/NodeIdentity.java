@@ -96,19 +96,6 @@ public record NodeIdentity(
     voters = List.copyOf(voters);
   }
 
-  /** Creates the identity of a sender that has no registration with the controller. */
-  public NodeIdentity(
-      @Nullable UUID cluster,
-      long generation,
-      @Nullable Restored restoredFrom,
-      int id,
-      @Nullable UUID directory,
-      String address,
-      List<Integer> voters,
-      long endOffset) {
-    this(cluster, generation, restoredFrom, id, directory, address, voters, endOffset, null);
-  }
-
   /** Converts the configured voter addresses to the hash codes that an identity carries. */
   public static List<Integer> hashesOf(List<String> voterAddresses) {
     return voterAddresses.stream().map(String::hashCode).toList();
@@ -141,7 +128,8 @@ public record NodeIdentity(
         /* directory= */ null,
         /* address= */ "",
         /* voters= */ List.of(),
-        /* endOffset= */ 0);
+        /* endOffset= */ 0,
+        /* registered= */ null);
   }
 
   /** Returns whether both identities have the same cluster ID and the same generation. */

@@ -36,7 +36,8 @@ class ClientClusterCheckTest {
         /* directory= */ null,
         /* address= */ "",
         /* voters= */ List.of(),
-        /* endOffset= */ 0);
+        /* endOffset= */ 0,
+        /* registered= */ null);
   }
 
   private boolean accepts(NodeIdentity node) {

@@ -14,9 +14,7 @@ import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executor;
@@ -150,17 +148,6 @@ public final class SegmentLogRegistry implements JournalEntrySource {
             ? null
             : IndexedBlock.find(view, search);
     return block == null ? null : block.read(search);
-  }
-
-  /** Returns how many bytes of unfinished writes recovery has truncated, by persistence ID. */
-  public Map<String, Long> truncatedBytesByLog() {
-    Map<String, Long> bytesByLog = new HashMap<>();
-    for (SegmentLog log : logs.values()) {
-      if (log.truncatedBytes() > 0) {
-        bytesByLog.put(log.persistenceId, log.truncatedBytes());
-      }
-    }
-    return bytesByLog;
   }
 
   /**

@@ -29,17 +29,6 @@ public record PartitionView(
     peers = Map.copyOf(peers);
   }
 
-  /** Creates a view for a cluster that was never restored. */
-  public PartitionView(
-      PartitionId partition,
-      PartitionState state,
-      long brokerEpoch,
-      String rack,
-      ReplicaTopicConfig topic,
-      Map<Integer, Peer> peers) {
-    this(partition, state, brokerEpoch, rack, topic, peers, TopicRestoreState.NONE);
-  }
-
   /**
    * The status of another broker that has a replica of the partition.
    *

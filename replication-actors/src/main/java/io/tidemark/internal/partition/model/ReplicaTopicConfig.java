@@ -26,32 +26,8 @@ public record ReplicaTopicConfig(
     @Nullable CompactionSettings compaction) {
   public static final long UNLIMITED = -1;
 
-  /** Creates the settings of a topic that keeps the producers' timestamps and is not compacted. */
-  public ReplicaTopicConfig(
-      int minInsyncReplicas,
-      int maxBatchBytes,
-      long retentionBytes,
-      long retentionMs,
-      long timestampAfterMaxMs,
-      boolean internal) {
-    this(
-        minInsyncReplicas,
-        maxBatchBytes,
-        retentionBytes,
-        retentionMs,
-        TimestampRules.withFutureLimit(timestampAfterMaxMs),
-        internal,
-        null);
-  }
-
   /** Returns whether old records are deleted, because of a size limit or an age limit. */
   public boolean hasRetention() {
     return retentionBytes != UNLIMITED || retentionMs != UNLIMITED;
-  }
-
-  /** Creates the settings of a topic without retention limits. */
-  public static ReplicaTopicConfig keepingAll(int minInsyncReplicas, int maxBatchBytes) {
-    return new ReplicaTopicConfig(
-        minInsyncReplicas, maxBatchBytes, UNLIMITED, UNLIMITED, UNLIMITED, false);
   }
 }

@@ -79,7 +79,8 @@ public record QuorumSettings(
 
   /**
    * Returns the settings for replicating the metadata log. The fetch timeout serves as the maximum
-   * lag time, so that an idle fetch waits at most a third of it.
+   * lag time, so that an idle fetch waits at most a third of it. These settings do not detect slow
+   * disks.
    */
   public ReplicaSettings replication() {
     return new ReplicaSettings(
@@ -90,6 +91,8 @@ public record QuorumSettings(
         requestTimeoutMs,
         retryBackoffMs,
         PENDING_MAX_BYTES,
-        ReplicaSettings.DEFAULT.retentionCheckMs());
+        ReplicaSettings.DEFAULT.retentionCheckMs(),
+        /* slowFollowerTimeMaxMs= */ Integer.MAX_VALUE,
+        /* flushTimeMaxMs= */ Integer.MAX_VALUE);
   }
 }

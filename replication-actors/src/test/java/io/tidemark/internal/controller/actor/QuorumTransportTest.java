@@ -193,7 +193,8 @@ class QuorumTransportTest {
                 /* metadataOffset= */ 7,
                 /* wantShutdown= */ false,
                 /* loaded= */ List.of(),
-                ClockReading.NONE),
+                ClockReading.NONE,
+                /* calling= */ List.of()),
             remote.narrow());
     var granted =
         new VoteResponse(

@@ -60,7 +60,11 @@ class LeaderTransitionsTest {
             /* recovering= */ false,
             /* adding= */ List.of(),
             /* removing= */ List.of(2, 3),
-            /* offline= */ List.of());
+            /* offline= */ List.of(),
+            /* uncleanEpoch= */ 0,
+            /* pinned= */ false,
+            /* lastKnownElr= */ List.of(),
+            /* provisional= */ false);
 
     PartitionState next = election().handleControlledShutdown(shrinking, 1).orElseThrow();
 

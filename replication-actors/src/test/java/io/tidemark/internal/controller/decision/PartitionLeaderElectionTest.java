@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import io.tidemark.internal.controller.decision.PartitionLeaderElection.Loss;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TimestampRules;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.HashMap;
@@ -23,7 +24,8 @@ class PartitionLeaderElectionTest {
           /* maxMessageBytes= */ 1 << 20,
           /* retentionBytes= */ -1,
           /* retentionMs= */ -1,
-          /* timestampAfterMaxMs= */ -1);
+          TimestampRules.withFutureLimit(-1),
+          /* compaction= */ null);
   private static final TopicConfig UNCLEAN =
       new TopicConfig(
           /* minInsyncReplicas= */ 2,
@@ -31,7 +33,8 @@ class PartitionLeaderElectionTest {
           /* maxMessageBytes= */ 1 << 20,
           /* retentionBytes= */ -1,
           /* retentionMs= */ -1,
-          /* timestampAfterMaxMs= */ -1);
+          TimestampRules.withFutureLimit(-1),
+          /* compaction= */ null);
 
   @Test
   void the_first_live_member_of_the_isr_in_assignment_order_leads() {
@@ -87,7 +90,8 @@ class PartitionLeaderElectionTest {
                     /* maxMessageBytes= */ 1 << 20,
                     /* retentionBytes= */ -1,
                     /* retentionMs= */ -1,
-                    /* timestampAfterMaxMs= */ -1),
+                    TimestampRules.withFutureLimit(-1),
+                    /* compaction= */ null),
                 2)
             .electCleanly(before, 2)
             .orElseThrow();

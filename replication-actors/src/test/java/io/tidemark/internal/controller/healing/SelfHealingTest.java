@@ -145,7 +145,8 @@ class SelfHealingTest {
               /* replicationFactor= */ 3,
               Map.of(),
               Collections.nCopies(6, replicas),
-              /* validateOnly= */ false));
+              /* validateOnly= */ false,
+              /* wantedReplicas= */ 0));
       succeeds(new ControllerRequest.UnpinTopic("t" + node));
     }
 
@@ -348,7 +349,8 @@ class SelfHealingTest {
             /* replicationFactor= */ 1,
             Map.of(),
             List.of(List.of(1), List.of(1)),
-            /* validateOnly= */ false));
+            /* validateOnly= */ false,
+            /* wantedReplicas= */ 0));
     create("moved", 1, 1);
     succeeds(new ControllerRequest.AlterPartitionReassignment("moved", 0, List.of(1)));
     settle();
@@ -537,7 +539,8 @@ class SelfHealingTest {
             /* replicationFactor= */ 1,
             Map.of(),
             List.of(List.of(4)),
-            /* validateOnly= */ false));
+            /* validateOnly= */ false,
+            /* wantedReplicas= */ 0));
     succeeds(
         new ControllerRequest.ReportReplicas(
             4, cluster.brokerEpoch(4), cluster.image.partitionsOn(4), List.of(), List.of()));
@@ -694,7 +697,8 @@ class SelfHealingTest {
             /* replicationFactor= */ 2,
             Map.of(),
             List.of(List.of(1, 2)),
-            /* validateOnly= */ false));
+            /* validateOnly= */ false,
+            /* wantedReplicas= */ 0));
     PartitionId orders = cluster.image.partitionsOf("orders").get(0);
     cluster.addVoters(1, 2, 3);
     cluster.image = ForcedQuorumRecovery.recover(cluster.image, cluster.voters, 3);

@@ -116,7 +116,8 @@ class ControllerReplicaCoreTest {
         new UUID(2, 0),
         address,
         NodeIdentity.hashesOf(List.of(voters)),
-        /* endOffset= */ 9);
+        /* endOffset= */ 9,
+        /* registered= */ null);
   }
 
   private void hearFromClusterWith(String... voters) {
@@ -214,7 +215,8 @@ class ControllerReplicaCoreTest {
         directory,
         "host2:1",
         self.voters(),
-        self.endOffset());
+        self.endOffset(),
+        /* registered= */ null);
   }
 
   /** Returns the list that receives the response. */
@@ -237,7 +239,14 @@ class ControllerReplicaCoreTest {
             committed(BrokerFixtures.registration(1, incarnation, new UUID(1, 0), "host1:1"));
     long offset = disk.state().endOffset();
     committed(
-        new Heartbeat(1, registered.brokerEpoch(), offset, false, List.of(), ClockReading.NONE));
+        new Heartbeat(
+            1,
+            registered.brokerEpoch(),
+            offset,
+            false,
+            List.of(),
+            ClockReading.NONE,
+            /* calling= */ List.of()));
     committed(new ClaimRecognition(1, 0, false, List.of(), 30_000, true));
     List<ControllerResponse> responses = new ArrayList<>();
     core.handleRequest(new ConfirmSession(1, incarnation), responses::add);

@@ -75,7 +75,8 @@ class BrokerLivenessTest {
             offsetOfBroker1,
             /* wantShutdown= */ false,
             /* loaded= */ List.of(),
-            ClockReading.NONE));
+            ClockReading.NONE,
+            /* calling= */ List.of()));
   }
 
   @Test
@@ -132,7 +133,8 @@ class BrokerLivenessTest {
             behind,
             /* wantShutdown= */ true,
             /* loaded= */ List.of(),
-            ClockReading.NONE));
+            ClockReading.NONE,
+            /* calling= */ List.of()));
 
     for (int second = 0; second < 10; second++) {
       assertEquals(ErrorCode.NONE, controller.errorOf(new ConfirmSession(1, new UUID(1, 1))));

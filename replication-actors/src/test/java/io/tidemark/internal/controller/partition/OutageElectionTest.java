@@ -254,7 +254,8 @@ class OutageElectionTest {
             /* replicationFactor= */ 3,
             configs,
             List.of(List.of(1, 2, 3)),
-            /* validateOnly= */ false));
+            /* validateOnly= */ false,
+            /* wantedReplicas= */ 0));
     return partition;
   }
 

@@ -29,7 +29,8 @@ class LostPartitionsTest {
             /* replicationFactor= */ 2,
             Map.of(),
             List.of(List.of(1, 2)),
-            /* validateOnly= */ false));
+            /* validateOnly= */ false,
+            /* wantedReplicas= */ 0));
     cluster.addVoters(1, 2, 3);
   }
 

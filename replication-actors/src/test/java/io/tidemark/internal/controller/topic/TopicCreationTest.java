@@ -9,6 +9,7 @@ import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TimestampRules;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
@@ -248,7 +249,8 @@ class TopicCreationTest {
             /* maxMessageBytes= */ 1_052_672,
             /* retentionBytes= */ -1,
             /* retentionMs= */ -1,
-            /* timestampAfterMaxMs= */ 3_600_000),
+            TimestampRules.withFutureLimit(3_600_000),
+            /* compaction= */ null),
         withoutDefaults.image.topicsById().get(partition.topicId()).config());
     assertEquals(1, TopicConfig.DEFAULT.minIsr(1));
     assertEquals(2, TopicConfig.DEFAULT.minIsr(3));
@@ -281,7 +283,8 @@ class TopicCreationTest {
             /* maxMessageBytes= */ 1_052_672,
             /* retentionBytes= */ 1L << 40,
             /* retentionMs= */ 604_800_000L,
-            /* timestampAfterMaxMs= */ 60_000),
+            TimestampRules.withFutureLimit(60_000),
+            /* compaction= */ null),
         TopicConfig.parse(
             Map.of(
                 TopicConfig.RETENTION_BYTES, "1099511627776",

@@ -13,6 +13,7 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.partition.ScenarioBatches;
+import io.tidemark.internal.partition.ScenarioTopics;
 import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;
@@ -61,7 +62,7 @@ final class LeaderFixture {
   private final List<Integer> replicas;
   private final Map<Integer, PartitionView.Peer> peers = new HashMap<>();
   private ReplicaTopicConfig topic =
-      ReplicaTopicConfig.keepingAll(/* minInsyncReplicas= */ 1, MAX_BATCH_BYTES);
+      ScenarioTopics.keepingAll(/* minInsyncReplicas= */ 1, MAX_BATCH_BYTES);
   private TopicRestoreState restore = TopicRestoreState.NONE;
   private ReplicaStep step = new ReplicaStep(HOURS.toNanos(1));
   private int partitionEpoch;
@@ -115,7 +116,7 @@ final class LeaderFixture {
   }
 
   void setMinIsr(int members) {
-    setTopic(ReplicaTopicConfig.keepingAll(members, MAX_BATCH_BYTES));
+    setTopic(ScenarioTopics.keepingAll(members, MAX_BATCH_BYTES));
   }
 
   void setRestore(TopicRestoreState state) {
@@ -186,7 +187,10 @@ final class LeaderFixture {
             /* directoryId= */ null,
             offset,
             leader.startOffset(),
-            /* highWatermark= */ 0);
+            /* highWatermark= */ 0,
+            /* parked= */ false,
+            /* hasWaitingConsumers= */ false,
+            /* offsetsOnly= */ false);
     FetchRequest request =
         FetchRequest.of(fetcher, PARTITION, EPOCH, offset, /* maxWaitMs= */ 0, MAX_BATCH_BYTES)
             .withLastFetchedEpoch(EPOCH);

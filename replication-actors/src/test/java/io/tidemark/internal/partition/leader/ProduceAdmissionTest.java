@@ -20,6 +20,7 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.TimestampRules;
 import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.partition.ScenarioBatches;
+import io.tidemark.internal.partition.ScenarioTopics;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.partition.model.ReplicaMemoryAccount;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;
@@ -92,8 +93,9 @@ class ProduceAdmissionTest {
             MAX_BATCH_BYTES,
             UNLIMITED,
             UNLIMITED,
-            UNLIMITED,
-            /* internal= */ true));
+            TimestampRules.withFutureLimit(UNLIMITED),
+            /* internal= */ true,
+            /* compaction= */ null));
 
     assertEquals(
         ErrorCode.INVALID_TOPIC_EXCEPTION, fixture.errorOf(produceValidatedByListener(batch("m"))));
@@ -101,7 +103,7 @@ class ProduceAdmissionTest {
 
   @Test
   void the_size_limit_of_the_topic_also_applies_to_a_batch_that_the_listener_has_validated() {
-    fixture.setTopic(ReplicaTopicConfig.keepingAll(/* minInsyncReplicas= */ 1, BATCH_BYTES));
+    fixture.setTopic(ScenarioTopics.keepingAll(/* minInsyncReplicas= */ 1, BATCH_BYTES));
 
     assertEquals(
         ErrorCode.MESSAGE_TOO_LARGE, fixture.errorOf(produceValidatedByListener(batch("larger"))));

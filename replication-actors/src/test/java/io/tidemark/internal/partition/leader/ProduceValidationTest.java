@@ -5,6 +5,7 @@ import static io.tidemark.internal.partition.leader.LeaderFixture.BATCH_BYTES;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.partition.ScenarioTopics;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
@@ -12,7 +13,7 @@ import org.junit.jupiter.api.Test;
 /** Which batches pass the checks that need only the topic's settings. */
 class ProduceValidationTest {
   private static final ReplicaTopicConfig TOPIC =
-      ReplicaTopicConfig.keepingAll(/* minInsyncReplicas= */ 1, BATCH_BYTES);
+      ScenarioTopics.keepingAll(/* minInsyncReplicas= */ 1, BATCH_BYTES);
 
   @Test
   void a_batch_above_the_size_limit_of_the_topic_is_rejected_as_too_large() {

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.metadata.TimestampRules;
 import io.tidemark.internal.partition.ScenarioReplica;
 import io.tidemark.internal.replication.ReplicaScenario;
 import org.junit.jupiter.api.Test;
@@ -28,8 +29,9 @@ class ReplicaTopicConfigTest {
             /* maxBatchBytes= */ 1 << 20,
             all,
             all,
-            timestampAfterMaxMs,
-            internal));
+            TimestampRules.withFutureLimit(timestampAfterMaxMs),
+            internal,
+            /* compaction= */ null));
     scenario.elect(A, /* leaderEpoch= */ 0, A);
     scenario.settle();
   }

@@ -71,7 +71,10 @@ final class LeaderCoreFixture {
             /* directoryId= */ null,
             offset,
             /* logStartOffset= */ 0,
-            /* highWatermark= */ 0);
+            /* highWatermark= */ 0,
+            /* parked= */ false,
+            /* hasWaitingConsumers= */ false,
+            /* offsetsOnly= */ false);
     return FetchRequest.of(follower, PARTITION, EPOCH, offset, MAX_WAIT_MS, MAX_BYTES)
         .withLastFetchedEpoch(EPOCH);
   }

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertNull;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.metadata.TimestampRules;
 import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;
@@ -30,8 +31,9 @@ class PushTest {
           /* maxBatchBytes= */ 1 << 20,
           /* retentionBytes= */ -1,
           /* retentionMs= */ -1,
-          /* timestampAfterMaxMs= */ -1,
-          /* internal= */ true);
+          TimestampRules.withFutureLimit(-1),
+          /* internal= */ true,
+          /* compaction= */ null);
 
   private final ReplicaScenario cluster = new ReplicaScenario(1, 2).withTopicConfig(INTERNAL_TOPIC);
 
@@ -287,7 +289,9 @@ class PushTest {
             defaults.requestTimeoutMs(),
             defaults.retryBackoffMs(),
             defaults.pendingMaxBytes(),
-            defaults.retentionCheckMs());
+            defaults.retentionCheckMs(),
+            /* slowFollowerTimeMaxMs= */ Integer.MAX_VALUE,
+            /* flushTimeMaxMs= */ Integer.MAX_VALUE);
     ReplicaScenario partition = new ReplicaScenario(settings, 1, 2).withTopicConfig(INTERNAL_TOPIC);
     partition.elect(/* leader= */ 1, /* leaderEpoch= */ 1, /* isr...= */ 1, 2);
     partition.settle();

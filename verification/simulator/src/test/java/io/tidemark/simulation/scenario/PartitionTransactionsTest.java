@@ -330,12 +330,16 @@ class PartitionTransactionsTest {
         ErrorCode.INVALID_RECORD,
         scenario
             .sendAndAwait(
-                good.withBatches(
+                new ProduceRequest(
+                    good.partition(),
+                    good.leaderEpoch(),
+                    good.acks(),
                     scenario
                         .marker(producer, /* commit= */ true, /* coordinatorEpoch= */ 0)
                         .marker()
                         .toBatch(0)
-                        .buffer()))
+                        .buffer(),
+                    good.transaction()))
             .error());
     assertEquals(
         ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,

@@ -44,7 +44,8 @@ class UnnecessaryForcedRecoveryTest {
             one.directory(),
             one.address,
             /* voters= */ List.of(),
-            /* endOffset= */ 0);
+            /* endOffset= */ 0,
+            /* registered= */ null);
     for (int i = 0; i < seconds; i++) {
       long until = sim.now + 1_000 * MS;
       sim.await(CLUSTER_RECOVERS, () -> sim.now < until ? "a second" : null);

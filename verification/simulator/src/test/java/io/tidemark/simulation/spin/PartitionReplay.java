@@ -76,7 +76,10 @@ final class PartitionReplay implements TraceReplay.Cores {
             sender.directoryId(),
             sender.ackOffset(),
             sender.logStartOffset(),
-            sender.highWatermark()));
+            sender.highWatermark(),
+            /* parked= */ false,
+            /* hasWaitingConsumers= */ false,
+            /* offsetsOnly= */ false));
   }
 
   private void restart(int broker) {

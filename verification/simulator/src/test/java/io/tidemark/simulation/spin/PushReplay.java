@@ -1,6 +1,8 @@
 package io.tidemark.simulation.spin;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.metadata.TimestampRules;
+import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -30,8 +32,9 @@ final class PushReplay implements TraceReplay.Cores {
           /* maxBatchBytes= */ 1 << 20,
           /* retentionBytes= */ ReplicaTopicConfig.UNLIMITED,
           /* retentionMs= */ ReplicaTopicConfig.UNLIMITED,
-          /* timestampAfterMaxMs= */ ReplicaTopicConfig.UNLIMITED,
-          /* internal= */ true);
+          TimestampRules.withFutureLimit(ReplicaTopicConfig.UNLIMITED),
+          /* internal= */ true,
+          /* compaction= */ null);
 
   /** A response or a push on its way to the sender of the fetch. */
   private record InTransit(SentFetch fetch, FetchResponse response) {
@@ -105,7 +108,8 @@ final class PushReplay implements TraceReplay.Cores {
         BROKER_EPOCH,
         /* rack= */ "",
         INTERNAL_TOPIC,
-        Map.of(peerId, peer));
+        Map.of(peerId, peer),
+        TopicRestoreState.NONE);
   }
 
   /**

@@ -13,6 +13,8 @@ import io.tidemark.internal.controller.partition.LogComparisonElections;
 import io.tidemark.internal.metadata.BrokerFixtures;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.metadata.TopicRestoreState;
+import io.tidemark.internal.partition.ScenarioTopics;
 import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
@@ -84,8 +86,15 @@ final class ReplayedController {
         peers.put(peer.id(), new PartitionView.Peer(peer.epoch(), peer.isEligible(), peer.rack()));
       }
     }
-    ReplicaTopicConfig topic = ReplicaTopicConfig.keepingAll(MIN_ISR, MAX_MESSAGE_BYTES);
-    return new PartitionView(PARTITION, state(), brokerEpoch(broker), /* rack= */ "", topic, peers);
+    ReplicaTopicConfig topic = ScenarioTopics.keepingAll(MIN_ISR, MAX_MESSAGE_BYTES);
+    return new PartitionView(
+        PARTITION,
+        state(),
+        brokerEpoch(broker),
+        /* rack= */ "",
+        topic,
+        peers,
+        TopicRestoreState.NONE);
   }
 
   private long brokerEpoch(int broker) {

@@ -36,7 +36,8 @@ class RestoreAfterQuorumRecoveryTest {
             /* replicationFactor= */ 2,
             Map.of(),
             List.of(List.of(1, 2)),
-            /* validateOnly= */ false));
+            /* validateOnly= */ false,
+            /* wantedReplicas= */ 0));
     PartitionId orders = cluster.image.partitionsOf("orders").get(0);
     cluster.addVoters(1, 2, 3);
     MetadataImage filling =

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.internal.backup.archive.ArchiveProgress;
+import io.tidemark.internal.metadata.TimestampRules;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
@@ -54,8 +55,9 @@ class DeletionsBeforeUploadTest {
             MAX_BATCH_BYTES,
             UNLIMITED,
             /* retentionMs= */ 1,
-            UNLIMITED,
-            /* internal= */ false);
+            TimestampRules.withFutureLimit(UNLIMITED),
+            /* internal= */ false,
+            /* compaction= */ null);
     tracker.checkRetention(
         topic, new ReplicaInput.CheckRetention(Long.MAX_VALUE, diskNearlyFull), fixture.step());
     return fixture.drain(ReplicaEffect.Report.class);

@@ -3,7 +3,9 @@ package io.tidemark.management.internal.status;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.partition.ArchiveStatus;
 import io.tidemark.internal.partition.ReplicaStatus;
+import io.tidemark.internal.partition.compaction.CompactionStatus;
 import io.tidemark.internal.protocol.PartitionId;
 import java.util.Comparator;
 import java.util.List;
@@ -127,8 +129,12 @@ public record ClusterView(
         /* startOffset= */ -1,
         /* endOffset= */ -1,
         /* highWatermark= */ -1,
+        /* bytes= */ 0,
         /* failure= */ null,
-        /* damaged= */ false);
+        /* damaged= */ false,
+        CompactionStatus.NONE,
+        /* aheadOfLeader= */ false,
+        ArchiveStatus.NONE);
   }
 
   /**

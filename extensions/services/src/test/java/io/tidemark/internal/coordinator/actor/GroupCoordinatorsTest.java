@@ -14,6 +14,7 @@ import io.tidemark.internal.coordinator.CoordinatorRuntime;
 import io.tidemark.internal.coordinator.MemoryReplica;
 import io.tidemark.internal.coordinator.group.GroupCoordinatorKind;
 import io.tidemark.internal.coordinator.group.GroupSettings;
+import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
@@ -72,7 +73,10 @@ class GroupCoordinatorsTest {
                         SELF,
                         id ->
                             new CoordinatorRuntime(
-                                SELF, List.of(new GroupCoordinatorKind(GroupSettings.DEFAULT)), id),
+                                SELF,
+                                List.of(new GroupCoordinatorKind(GroupSettings.DEFAULT)),
+                                id,
+                                MemoryBudget.unlimited()),
                         (request, respond) -> {
                           if (failures.getAndDecrement() > 0) {
                             throw new IllegalStateException("fails as the test says");

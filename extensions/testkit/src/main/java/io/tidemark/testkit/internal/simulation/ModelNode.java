@@ -5,6 +5,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.coordinator.CoordinatorRuntimeEffect;
+import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
@@ -15,6 +16,7 @@ import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.Standby;
 import io.tidemark.internal.standby.StandbyStatus;
+import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
 import io.tidemark.machines.internal.core.MachineHost;
 import io.tidemark.machines.internal.core.model.MachineLogic;
 import java.io.IOException;
@@ -164,7 +166,10 @@ final class ModelNode {
                 partition.id,
                 this::createMachineHost,
                 it -> status = it,
-                SessionRequest.SESSION_TIMEOUT_NANOS),
+                SessionRequest.SESSION_TIMEOUT_NANOS,
+                /* diskFullReason= */ () -> null,
+                MemoryBudget.unlimited(),
+                CheckpointScheduler.Setup.NONE),
             0);
     tick(runningStandby);
   }

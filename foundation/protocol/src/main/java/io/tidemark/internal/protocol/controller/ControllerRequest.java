@@ -204,19 +204,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       List<PartitionId> loaded,
       ClockReading clock,
       List<PartitionId> calling)
-      implements ControllerRequest {
-
-    /** Creates the heartbeat of a broker that runs no external calls. */
-    public Heartbeat(
-        int brokerId,
-        long brokerEpoch,
-        long metadataOffset,
-        boolean wantShutdown,
-        List<PartitionId> loaded,
-        ClockReading clock) {
-      this(brokerId, brokerEpoch, metadataOffset, wantShutdown, loaded, clock, List.of());
-    }
-  }
+      implements ControllerRequest {}
 
   /** Reports that another node has detected that this broker's process has exited. */
   record BrokerDied(int brokerId, UUID incarnation) implements ControllerRequest {}
@@ -358,19 +346,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           replicationFactor,
           configs,
           /* assignment= */ List.of(),
-          /* validateOnly= */ false);
-    }
-
-    /** Creates a request for a topic whose replication factor does not grow with the cluster. */
-    public CreateTopic(
-        UUID topicId,
-        String name,
-        int partitions,
-        int replicationFactor,
-        Map<String, String> configs,
-        List<List<Integer>> assignment,
-        boolean validateOnly) {
-      this(topicId, name, partitions, replicationFactor, configs, assignment, validateOnly, 0);
+          /* validateOnly= */ false,
+          /* wantedReplicas= */ 0);
     }
 
     /**

@@ -70,38 +70,9 @@ public record PartitionState(
   }
 
   /**
-   * Creates the state of a partition whose replicas the controller has chosen, and that has had no
-   * unclean election before this epoch.
+   * Creates the state of a partition whose replicas the controller has chosen, and that has no
+   * reassignment, no offline replicas, and no unclean election before this epoch.
    */
-  public PartitionState(
-      List<Integer> replicas,
-      List<Integer> isr,
-      List<Integer> elr,
-      int leader,
-      int leaderEpoch,
-      int partitionEpoch,
-      boolean recovering,
-      List<Integer> adding,
-      List<Integer> removing,
-      List<Integer> offline) {
-    this(
-        replicas,
-        isr,
-        elr,
-        leader,
-        leaderEpoch,
-        partitionEpoch,
-        recovering,
-        adding,
-        removing,
-        offline,
-        /* uncleanEpoch= */ recovering ? leaderEpoch : 0,
-        /* pinned= */ false,
-        /* lastKnownElr= */ List.of(),
-        /* provisional= */ false);
-  }
-
-  /** Creates the state of a partition without a reassignment and without offline replicas. */
   public PartitionState(
       List<Integer> replicas,
       List<Integer> isr,
@@ -120,7 +91,11 @@ public record PartitionState(
         recovering,
         /* adding= */ List.of(),
         /* removing= */ List.of(),
-        /* offline= */ List.of());
+        /* offline= */ List.of(),
+        /* uncleanEpoch= */ recovering ? leaderEpoch : 0,
+        /* pinned= */ false,
+        /* lastKnownElr= */ List.of(),
+        /* provisional= */ false);
   }
 
   /**

@@ -73,33 +73,21 @@ public sealed interface Fetcher {
       boolean offsetsOnly)
       implements Fetcher {
 
-    /** Creates a follower that wants records, is not parked, and serves no consumers. */
-    public Follower(
-        int replicaId,
-        long brokerEpoch,
-        @Nullable UUID directoryId,
-        long ackOffset,
-        long logStartOffset,
-        long highWatermark) {
-      this(
-          replicaId,
-          brokerEpoch,
-          directoryId,
-          ackOffset,
-          logStartOffset,
-          highWatermark,
-          /* parked= */ false,
-          /* hasWaitingConsumers= */ false,
-          /* offsetsOnly= */ false);
-    }
-
     /**
      * Creates a partition's follower whose log starts at offset 0, and is durable and committed up
      * to the given offset.
      */
     public static Follower caughtUpTo(int replicaId, long brokerEpoch, long offset) {
       return new Follower(
-          replicaId, brokerEpoch, /* directoryId= */ null, offset, /* logStartOffset= */ 0, offset);
+          replicaId,
+          brokerEpoch,
+          /* directoryId= */ null,
+          offset,
+          /* logStartOffset= */ 0,
+          offset,
+          /* parked= */ false,
+          /* hasWaitingConsumers= */ false,
+          /* offsetsOnly= */ false);
     }
   }
 }

@@ -83,18 +83,6 @@ public record ProduceRequest(
         expectedOffset);
   }
 
-  public ProduceRequest withBatches(ByteBuffer newBatches) {
-    return new ProduceRequest(
-        partition,
-        leaderEpoch,
-        acks,
-        newBatches,
-        transaction,
-        /* checked= */ false,
-        /* received= */ false,
-        expectedOffset);
-  }
-
   /** Returns a copy whose batches are in a network buffer that the leader may modify and keep. */
   public ProduceRequest withReceivedBatches(ByteBuffer frame) {
     return new ProduceRequest(

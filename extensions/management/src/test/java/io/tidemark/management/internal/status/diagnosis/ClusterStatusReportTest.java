@@ -726,8 +726,12 @@ class ClusterStatusReportTest {
         /* startOffset= */ 0,
         endOffset,
         /* highWatermark= */ endOffset,
+        /* bytes= */ 0,
         /* failure= */ null,
-        /* damaged= */ false);
+        /* damaged= */ false,
+        CompactionStatus.NONE,
+        /* aheadOfLeader= */ false,
+        ArchiveStatus.NONE);
   }
 
   private static ReplicaStatus failedReplica(String failure, boolean damaged) {
@@ -736,8 +740,12 @@ class ClusterStatusReportTest {
         /* startOffset= */ -1,
         /* endOffset= */ -1,
         /* highWatermark= */ -1,
+        /* bytes= */ 0,
         failure,
-        damaged);
+        damaged,
+        CompactionStatus.NONE,
+        /* aheadOfLeader= */ false,
+        ArchiveStatus.NONE);
   }
 
   private static ReplicaStatus caughtUpReplica(CompactionStatus compaction, ArchiveStatus archive) {
