@@ -169,15 +169,7 @@ public record CompactionState(
 
   /** Returns the state after a new pass has started, which abandons any running pass. */
   CompactionState startPass(RunningPass next) {
-    return new CompactionState(
-        layout,
-        range,
-        passStartSequenceNr,
-        passEndSequenceNr,
-        next,
-        next.startSequenceNr(),
-        abandonPass().deadBytes,
-        history);
+    return withRunningPass(next, next.startSequenceNr(), abandonPass().deadBytes);
   }
 
   /**
@@ -188,15 +180,7 @@ public record CompactionState(
     if (runningPass == null) {
       return this;
     }
-    return new CompactionState(
-        layout,
-        range,
-        passStartSequenceNr,
-        passEndSequenceNr,
-        null,
-        lastEventSequenceNr,
-        deadBytes + runningPass.written().bytes(),
-        history);
+    return withRunningPass(null, lastEventSequenceNr, deadBytes + runningPass.written().bytes());
   }
 
   /**
@@ -207,15 +191,7 @@ public record CompactionState(
     int size = event.content().buffer().remaining();
     if (runningPass == null) {
       // The pass was abandoned, for example by a truncation, while this event was queued.
-      return new CompactionState(
-          layout,
-          range,
-          passStartSequenceNr,
-          passEndSequenceNr,
-          null,
-          sequenceNr,
-          deadBytes + size,
-          history);
+      return withRunningPass(null, sequenceNr, deadBytes + size);
     }
     List<RecordBatch> batches = event.content().list();
     LogLayout written = runningPass.written();
@@ -236,15 +212,7 @@ public record CompactionState(
               runningPass.pinnedSequenceNr(),
               runningPass.deadBytesAtStart(),
               written);
-      return new CompactionState(
-          layout,
-          range,
-          passStartSequenceNr,
-          passEndSequenceNr,
-          next,
-          sequenceNr,
-          deadBytes,
-          history);
+      return withRunningPass(next, sequenceNr, deadBytes);
     }
     return new CompactionState(
         written,
@@ -297,6 +265,20 @@ public record CompactionState(
         runningPass,
         lastEventSequenceNr,
         deadBytes + bytes() - kept.bytes(),
+        history);
+  }
+
+  /** Returns a copy with the same compacted part of the log, and another running pass or none. */
+  private CompactionState withRunningPass(
+      @Nullable RunningPass pass, long newLastEventSequenceNr, long newDeadBytes) {
+    return new CompactionState(
+        layout,
+        range,
+        passStartSequenceNr,
+        passEndSequenceNr,
+        pass,
+        newLastEventSequenceNr,
+        newDeadBytes,
         history);
   }
 }

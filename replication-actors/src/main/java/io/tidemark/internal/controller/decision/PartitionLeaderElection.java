@@ -188,25 +188,7 @@ public final class PartitionLeaderElection {
    * epoch, even without a change, so that older proposals can no longer be accepted.
    */
   public PartitionState alterIsr(PartitionState state, Set<Integer> isr, boolean recovering) {
-    return computeNextState(state, isr, recovering).orElseGet(() -> withNextPartitionEpoch(state));
-  }
-
-  private static PartitionState withNextPartitionEpoch(PartitionState state) {
-    return new PartitionState(
-        state.replicas(),
-        state.isr(),
-        state.elr(),
-        state.leader(),
-        state.leaderEpoch(),
-        state.partitionEpoch() + 1,
-        state.recovering(),
-        state.adding(),
-        state.removing(),
-        state.offline(),
-        state.uncleanEpoch(),
-        state.pinned(),
-        state.lastKnownElr(),
-        state.provisional());
+    return computeNextState(state, isr, recovering).orElseGet(state::withNextPartitionEpoch);
   }
 
   public boolean allowsUncleanElection() {

@@ -120,6 +120,11 @@ public record PartitionState(
         provisional);
   }
 
+  /** Returns the state of the next partition epoch, in which nothing else has changed. */
+  public PartitionState withNextPartitionEpoch() {
+    return withOffline(offline);
+  }
+
   /** Returns the same state with a {@linkplain #provisional provisional} leader. */
   public PartitionState asProvisional() {
     return new PartitionState(
