@@ -5,12 +5,9 @@ import akka.dispatch.ExecutorServiceConfigurator;
 import akka.dispatch.ExecutorServiceFactory;
 import akka.dispatch.ForkJoinExecutorConfigurator;
 import com.typesafe.config.Config;
-import java.util.List;
-import java.util.concurrent.AbstractExecutorService;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadFactory;
-import java.util.concurrent.TimeUnit;
 
 /**
  * The executor of {@code tidemark.dispatcher}. It wraps Akka's fork-join pool so that, when one
@@ -41,14 +38,13 @@ public final class TrampolineExecutor extends ExecutorServiceConfigurator {
     return () -> new Service(factory.createExecutorService());
   }
 
-  private static final class Service extends AbstractExecutorService {
-    private final ExecutorService pool;
+  private static final class Service extends ExecutorServiceWrapper {
 
     /** Hands a task to the pool. It is kept in a field to avoid an allocation per message. */
     private final Executor poolExecutor = this::executeInPool;
 
     Service(ExecutorService pool) {
-      this.pool = pool;
+      super(pool);
     }
 
     @Override
@@ -60,31 +56,6 @@ public final class TrampolineExecutor extends ExecutorServiceConfigurator {
 
     private void executeInPool(Runnable task) {
       pool.execute(() -> Trampoline.run(task));
-    }
-
-    @Override
-    public void shutdown() {
-      pool.shutdown();
-    }
-
-    @Override
-    public List<Runnable> shutdownNow() {
-      return pool.shutdownNow();
-    }
-
-    @Override
-    public boolean isShutdown() {
-      return pool.isShutdown();
-    }
-
-    @Override
-    public boolean isTerminated() {
-      return pool.isTerminated();
-    }
-
-    @Override
-    public boolean awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
-      return pool.awaitTermination(timeout, unit);
     }
   }
 }

@@ -6,10 +6,8 @@ import akka.actor.ActorRefWithCell;
 import akka.dispatch.Dispatcher;
 import akka.dispatch.ExecutorServiceFactory;
 import akka.dispatch.MessageDispatcherConfigurator;
-import java.util.List;
-import java.util.concurrent.AbstractExecutorService;
+import io.tidemark.internal.dispatch.ExecutorServiceWrapper;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import scala.concurrent.duration.Duration;
 
@@ -91,12 +89,11 @@ final class LeaseCheckingDispatcher extends Dispatcher implements CustomMailboxG
     super.unregister(cell);
   }
 
-  private static final class LeaseCheckingExecutor extends AbstractExecutorService {
-    private final ExecutorService pool;
+  private static final class LeaseCheckingExecutor extends ExecutorServiceWrapper {
     private final AtomicReference<EntityLeaseGate> gate;
 
     LeaseCheckingExecutor(ExecutorService pool, AtomicReference<EntityLeaseGate> gate) {
-      this.pool = pool;
+      super(pool);
       this.gate = gate;
     }
 
@@ -111,31 +108,6 @@ final class LeaseCheckingDispatcher extends Dispatcher implements CustomMailboxG
         leaseGate.customMailboxGuard().enforceLease(leaseGate::isOpen);
       }
       task.run();
-    }
-
-    @Override
-    public void shutdown() {
-      pool.shutdown();
-    }
-
-    @Override
-    public List<Runnable> shutdownNow() {
-      return pool.shutdownNow();
-    }
-
-    @Override
-    public boolean isShutdown() {
-      return pool.isShutdown();
-    }
-
-    @Override
-    public boolean isTerminated() {
-      return pool.isTerminated();
-    }
-
-    @Override
-    public boolean awaitTermination(long timeout, TimeUnit unit) throws InterruptedException {
-      return pool.awaitTermination(timeout, unit);
     }
   }
 }
