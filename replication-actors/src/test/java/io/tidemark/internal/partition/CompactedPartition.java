@@ -55,9 +55,17 @@ public final class CompactedPartition {
     scenario = new ReplicaScenario(new ReplicaSettingsBuilder().oneBatchPerFetch().build(), ids);
     scenario.withTopicConfig(topicConfig(settings, 1 << 20, false));
     for (int id : ids) {
-
+      ReplicationThrottle limits = ReplicationThrottle.create(0, 2);
       scenario.replica(id).throttle =
-          ReplicationThrottle.create(0, 2).with(new CompactionPermit(sizes));
+          new ReplicationThrottle(
+              limits.toFollowers(),
+              limits.fromLeaders(),
+              limits.largeLagTurns(),
+              limits.smallLagTurns(),
+              limits.restores(),
+              new CompactionPermit(sizes),
+              limits.reassignments(),
+              limits.retries());
     }
   }
 

@@ -8,6 +8,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
@@ -110,15 +111,11 @@ public final class SettingsReader {
     return isOutOfRange ? fail(path, value.toMillis() + " ms", allowed) : value.toMillis();
   }
 
-  private interface Getter<T> {
-    T get();
-  }
-
   /**
    * Calls the getter, and turns a missing or mistyped setting into an error that names the allowed
    * values.
    */
-  private <T> T read(String path, String allowed, Getter<T> getter) {
+  private <T> T read(String path, String allowed, Supplier<T> getter) {
     try {
       return getter.get();
     } catch (ConfigException.Missing e) {

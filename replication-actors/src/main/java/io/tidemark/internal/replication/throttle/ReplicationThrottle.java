@@ -32,19 +32,6 @@ public record ReplicationThrottle(
     TokenBucket reassignments,
     FetchRetryPacer retries) {
 
-  /** Returns the same limits with another permit for log compaction. */
-  public ReplicationThrottle with(CompactionPermit other) {
-    return new ReplicationThrottle(
-        toFollowers,
-        fromLeaders,
-        largeLagTurns,
-        smallLagTurns,
-        restores,
-        other,
-        reassignments,
-        retries);
-  }
-
   /** Returns the limits for a replica that a partition reassignment is adding. */
   public ReplicationThrottle forReassignment() {
     TokenBucket both =
