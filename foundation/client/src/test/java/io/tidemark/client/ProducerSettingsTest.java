@@ -36,9 +36,9 @@ class ProducerSettingsTest {
             Duration.ofSeconds(120),
             Duration.ofSeconds(3),
             Duration.ofMillis(50)),
-        DEFAULT.coreSettings());
-    assertEquals(64 << 20, DEFAULT.bufferMemory());
-    assertEquals(10_000, DEFAULT.parallelism());
+        DEFAULT.validated().core());
+    assertEquals(64 << 20, DEFAULT.validated().bufferMemory());
+    assertEquals(10_000, DEFAULT.validated().parallelism());
   }
 
   @Test
@@ -64,10 +64,10 @@ class ProducerSettingsTest {
             Duration.ofSeconds(9),
             Duration.ofMillis(800),
             Duration.ofMillis(11)),
-        changed.coreSettings());
-    assertEquals(4_096, changed.bufferMemory());
-    assertEquals(3, changed.parallelism());
-    assertEquals(Acks.NONE, DEFAULT.withAcks(Acks.NONE).coreSettings().acks());
+        changed.validated().core());
+    assertEquals(4_096, changed.validated().bufferMemory());
+    assertEquals(3, changed.validated().parallelism());
+    assertEquals(Acks.NONE, DEFAULT.withAcks(Acks.NONE).validated().core().acks());
     assertThrows(NullPointerException.class, () -> DEFAULT.withAcks(null));
   }
 
