@@ -4,8 +4,6 @@ import java.time.Duration;
 
 /** The system properties with which the guide's measurements vary the test. */
 final class Options {
-  static final int ROLLING_UPDATES = Integer.getInteger("tidemark.pods.updates", 1);
-
   /** How often {@link SlowStartTest} starts all pods and restarts one. */
   static final int SLOW_STARTS = Integer.getInteger("tidemark.pods.slow-starts", 1);
 
