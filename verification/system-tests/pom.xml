@@ -246,34 +246,6 @@
               <outputDirectory>${project.build.directory}/other-jackson</outputDirectory>
             </configuration>
           </execution>
-          <execution>
-            <!-- For the test that runs the Kubernetes example. As dependencies, these would change the nodes of all other tests. -->
-            <id>example-libraries</id>
-            <phase>process-test-resources</phase>
-            <goals>
-              <goal>copy</goal>
-            </goals>
-            <configuration>
-              <artifactItems>
-                <artifactItem>
-                  <groupId>com.typesafe.akka</groupId>
-                  <artifactId>akka-serialization-jackson_${scala.binary}</artifactId>
-                  <version>${akka.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.fasterxml.jackson.module</groupId>
-                  <artifactId>jackson-module-scala_${scala.binary}</artifactId>
-                  <version>${jackson.version}</version>
-                </artifactItem>
-                <artifactItem>
-                  <groupId>com.thoughtworks.paranamer</groupId>
-                  <artifactId>paranamer</artifactId>
-                  <version>2.8.3</version>
-                </artifactItem>
-              </artifactItems>
-              <outputDirectory>${project.build.directory}/example-libraries</outputDirectory>
-            </configuration>
-          </execution>
         </executions>
       </plugin>
     </plugins>
@@ -317,7 +289,6 @@
                   <excludes>
                     <exclude>**/interop/*</exclude>
                     <exclude>**/backups/*</exclude>
-                    <exclude>**/kubernetes/KubernetesTest</exclude>
                     <exclude>**/cli/UpgradeTest</exclude>
                     <exclude>**/cli/BenchTest</exclude>
                     <exclude>**/*$*</exclude>
@@ -333,7 +304,6 @@
                   <includes>
                     <include>**/interop/*Test</include>
                     <include>**/backups/*Test</include>
-                    <include>**/kubernetes/KubernetesTest</include>
                     <include>**/cli/UpgradeTest</include>
                     <include>**/cli/BenchTest</include>
                   </includes>

@@ -34,10 +34,6 @@ class DefaultLocaleTest {
           "ChaosChart.java",
           "NodeDiagnosis.java",
           "GroupKillTest.java",
-          // Their method is Events.print.
-          "KubernetesTest.java",
-          "Pod.java",
-          "Sidecar.java",
           // Their method is EscapingPrinter.printf.
           "BackupCommand.java",
           "TextInspectionOutput.java",

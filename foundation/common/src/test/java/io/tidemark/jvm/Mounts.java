@@ -40,11 +40,6 @@ public final class Mounts {
     return run("unshare", "--mount", "test", "-w", "/dev/loop-control");
   }
 
-  /** Returns whether tests can create namespaces for mounts, networks and process IDs. */
-  public static boolean canUseNetworkNamespaces() {
-    return run("unshare", "--mount", "--net", "--pid", "--fork", "--mount-proc", "true");
-  }
-
   /** Returns the command, preceded by {@code sudo} if the environment asks for that. */
   public static List<String> asRoot(String... arguments) {
     List<String> command = new ArrayList<>(List.of(arguments));

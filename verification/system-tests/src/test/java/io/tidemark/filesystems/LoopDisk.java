@@ -1,6 +1,5 @@
 package io.tidemark.filesystems;
 
-import io.tidemark.processes.NamespacedJvm;
 import io.tidemark.processes.ShellScript;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -91,7 +90,7 @@ final class LoopDisk implements AutoCloseable {
 
   private static final int NO_LIMIT = 0;
 
-  private final Path directory = NamespacedJvm.newDirectory("disk");
+  private final Path directory = MountNamespace.newDirectory("disk");
   private final Path image = directory.resolve("image");
   private final Path mountPoint = Files.createDirectory(directory.resolve("mount"));
   private final Type type;

@@ -1,7 +1,5 @@
 /**
- * Runs the Kubernetes example without Kubernetes. Each pod is a process in its own network
- * namespace, and the classes of this package play the parts of Kubernetes that an application
- * notices: the StatefulSet controller, the kubelet, the DNS server and the service. They take their
- * instructions from the example's manifests. Start with {@code KubernetesTest}.
+ * Checks what the Kubernetes guide says about Akka itself. The example's own tests run on a real
+ * cluster, and are in the folder {@code verification/kubernetes}.
  */
 package io.tidemark.kubernetes;
