@@ -1,10 +1,10 @@
 package io.tidemark.entities.internal.outbox;
 
 import akka.actor.AbstractExtensionId;
-import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
 import akka.actor.typed.ActorSystem;
 import akka.stream.SharedKillSwitch;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
@@ -15,12 +15,7 @@ import java.util.concurrent.ConcurrentHashMap;
  */
 public final class RunningOutboxes implements Extension {
   private static final AbstractExtensionId<RunningOutboxes> ID =
-      new AbstractExtensionId<>() {
-        @Override
-        public RunningOutboxes createExtension(ExtendedActorSystem system) {
-          return new RunningOutboxes();
-        }
-      };
+      ExtensionIds.classic(system -> new RunningOutboxes());
 
   private final Map<String, SharedKillSwitch> byName = new ConcurrentHashMap<>();
 
