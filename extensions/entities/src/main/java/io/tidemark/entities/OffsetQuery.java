@@ -87,8 +87,10 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
         };
     ScanFilter readerFilter = filter.forReader(description().readerId(observer.projectionName()));
     OffsetQuery asReader = new OffsetQuery(stores, readerFilter, startOffset, mode);
+    // The search for a start time must also see the purged events that only this reader receives.
     return Source.completionStage(
-            observer.determineStartOffset(stores, description(), startOffset, this::resolveOffset))
+            observer.determineStartOffset(
+                stores, description(), startOffset, asReader::resolveOffset))
         .flatMapConcat(start -> asReader.sourceFromOffset(startOf(start), observed))
         .via(observer.observeElements());
   }

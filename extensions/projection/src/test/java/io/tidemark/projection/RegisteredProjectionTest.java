@@ -8,13 +8,18 @@ import static io.tidemark.projection.RunningProjections.AWAIT_TIMEOUT;
 import static io.tidemark.projection.RunningProjections.eventually;
 import static io.tidemark.projection.RunningProjections.handler;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import akka.Done;
 import akka.actor.typed.ActorSystem;
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
 import akka.persistence.state.DurableStateStoreRegistry;
 import akka.persistence.state.javadsl.DurableStateUpdateStore;
+import akka.projection.Projection;
 import akka.projection.ProjectionId;
+import akka.projection.RunningProjection;
+import akka.projection.RunningProjectionManagement;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
 import akka.projection.javadsl.ProjectionManagement;
 import io.tidemark.entities.JournalQueries;
@@ -30,6 +35,7 @@ import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
 import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,6 +49,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import scala.Option;
+import scala.concurrent.Future;
+import scala.jdk.javaapi.FutureConverters;
 
 /** What a projection's registration in the journal does for it, and to it. */
 @Tag("long")
@@ -54,7 +63,7 @@ class RegisteredProjectionTest {
               """
               include required(classpath("tidemark-journal.conf"))
               tidemark.entities.partitions = 2
-              tidemark.resized-projections = [Declared, Gained, Merged, Split]
+              tidemark.resized-projections = [Declared, Gained, Hidden, Merged]
               akka.projection.management { ask-timeout = 60 s, operation-timeout = 60 s }
               """);
 
@@ -76,12 +85,17 @@ class RegisteredProjectionTest {
   }
 
   private ProjectionId start(String name, String key, String entityType, int maxSlice) {
+    return start(name, key, entityType, 0, maxSlice);
+  }
+
+  private ProjectionId start(
+      String name, String key, String entityType, int minSlice, int maxSlice) {
     ProjectionId id = ProjectionId.of(name, key);
     projections.start(
         TidemarkProjection.atLeastOnce(
                 id,
                 EventSourcedProvider.<String>eventsBySlices(
-                    system, IDENTIFIER, entityType, 0, maxSlice),
+                    system, IDENTIFIER, entityType, minSlice, maxSlice),
                 () -> handler(it -> seen.add(it.event())))
             .withSaveOffset(1, SOON)
             .withRestartBackoff(SOON, SOON, 0));
@@ -159,74 +173,92 @@ class RegisteredProjectionTest {
     assertThat(seen).containsExactlyInAnyOrder("first", "purged later");
   }
 
-  @Test
-  void clearing_the_offset_also_covers_the_slices_that_an_instance_gains_at_its_next_start() {
-    List<String> all =
-        List.of(
-            twoIdsInSlices("Merged", 0, 511).get(0), twoIdsInSlices("Merged", 512, 1023).get(0));
-    all.forEach(it -> entity(it).write(it));
-    ProjectionId id = startWithOwnProvider("Merged", "0", 0, 511);
-    startWithOwnProvider("Merged", "1", 512, 1023);
-    eventually().until(() -> seen.size() == all.size());
-    projections.awaitManageable(id);
-    result(management.pause(id));
+  /** Lets two instances handle an event each, then stops them, with the first one paused. */
+  private List<String> runTwoInstancesAndPauseTheFirst(String name) {
+    List<String> entities =
+        List.of(twoIdsInSlices(name, 0, 511).get(0), twoIdsInSlices(name, 512, 1023).get(0));
+    entities.forEach(it -> entity(it).write(it));
+    List<ProjectionId> ids =
+        List.of(start(name, "0", name, 0, 511), start(name, "1", name, 512, 1023));
+    for (int i = 0; i < ids.size(); i++) {
+      projections.awaitManageable(ids.get(i));
+      result(
+          journal.awaitProjection(
+              entities.get(i), ids.get(i), management::getOffset, AWAIT_TIMEOUT));
+    }
+    result(management.pause(ids.get(0)));
     projections.stopAll();
     seen.clear();
-
-    startWithOwnProvider("Merged", "0", 0, 1023);
-    projections.awaitManageable(id);
-    result(management.clearOffset(id));
-    result(management.resume(id));
-
-    eventually().until(() -> seen.containsAll(all));
+    return entities;
   }
 
   @Test
-  void a_rebuild_receives_no_earlier_purged_events_in_the_slices_that_its_instance_gains() {
-    List<String> upper = twoIdsInSlices("Gained", 512, 1023);
-    upper.forEach(it -> entity(it).write(it));
-    ProjectionId id = startWithOwnProvider("Gained", "0", 0, 511);
-    ProjectionId second = startWithOwnProvider("Gained", "1", 512, 1023);
+  void clearing_the_offset_covers_the_slices_that_a_paused_instance_has_gained() {
+    List<String> entities = runTwoInstancesAndPauseTheFirst("Merged");
+    ProjectionId id = start("Merged", "0", "Merged");
     projections.awaitManageable(id);
-    projections.awaitManageable(second);
-    result(journal.awaitProjection(upper.get(1), second, management::getOffset, AWAIT_TIMEOUT));
-    result(management.pause(id));
-    projections.stopAll();
-    result(journal.purge(upper.get(0)));
-    seen.clear();
 
-    startWithOwnProvider("Gained", "0", 0, 1023);
-    projections.awaitManageable(id);
     result(management.clearOffset(id));
+    result(journal.purge(entities.get(1)));
     result(management.resume(id));
 
-    eventually().until(() -> seen.contains(upper.get(1)));
-    assertThat(seen).containsExactly(upper.get(1));
+    eventually().until(() -> seen.containsAll(entities));
   }
 
   @Test
-  void clearing_the_offset_spares_the_slices_that_another_instance_has_taken_over() {
-    List<String> upper = twoIdsInSlices("Split", 512, 1023);
-    ProjectionId first = startWithOwnProvider("Split", "0", 0, 1023);
-    entity("Split|start").write("start");
-    eventually().until(() -> seen.contains("start"));
-    projections.awaitManageable(first);
-    result(management.pause(first));
+  void a_new_offset_skips_nothing_in_the_slices_that_the_instance_gains_afterwards() {
+    List<String> entities = runTwoInstancesAndPauseTheFirst("Gained");
+    entity(entities.get(1)).write("unread");
+    ProjectionId id = start("Gained", "0", "Gained", 511);
+    projections.awaitManageable(id);
+    result(management.updateOffset(id, Offset.timestamp(Instant.now().plusSeconds(60))));
     projections.stopAll();
-    startWithOwnProvider("Split", "0", 0, 511);
-    ProjectionId second = startWithOwnProvider("Split", "1", 512, 1023);
-    entity(upper.get(0)).write("taken over");
-    eventually().until(() -> seen.contains("taken over"));
-    projections.awaitManageable(first);
-    projections.awaitManageable(second);
-    result(management.pause(second));
-    entity(upper.get(1)).write("unread");
-    result(journal.purge(upper.get(1)));
 
-    result(management.clearOffset(first));
-    result(management.resume(second));
+    start("Gained", "0", "Gained");
+    projections.awaitManageable(id);
+    result(management.resume(id));
 
-    eventually().until(() -> seen.contains("unread"));
+    eventually().until(() -> !seen.isEmpty());
+    assertThat(seen).containsExactly("unread");
+  }
+
+  @Test
+  void a_resized_instance_whose_provider_hides_its_slices_changes_its_offset_only_while_it_runs() {
+    List<String> entities = runTwoInstancesAndPauseTheFirst("Hidden");
+    ProjectionId id = ProjectionId.of("Hidden", "0");
+    // ProjectionManagement would only log the reason, and retry until its timeout.
+    RunningProjection paused = withOwnProvider(id).run(system);
+
+    Future<Done> cleared = ((RunningProjectionManagement<?>) paused).setOffset(Option.empty());
+
+    assertThatThrownBy(() -> result(FutureConverters.asJava(cleared)))
+        .hasMessageContaining("implement BySlicesSourceProvider");
+    result(FutureConverters.asJava(paused.stop()));
+    projections.start(withOwnProvider(id));
+    projections.awaitManageable(id);
+    result(management.resume(id));
+    entity(entities.get(1)).write("running");
+    eventually().until(() -> seen.contains("running"));
+    result(management.clearOffset(id));
+    eventually().until(() -> seen.containsAll(entities));
+  }
+
+  @Test
+  void setting_a_time_keeps_the_unread_events_of_entities_that_were_purged_after_that_time() {
+    Instant beginning = Instant.now();
+    ProjectionId id = startAndCatchUp("Timed");
+    result(management.pause(id));
+    List<String> purged =
+        List.of(twoIdsInSlices("Timed", 0, 511).get(0), twoIdsInSlices("Timed", 512, 1023).get(0));
+    for (String persistenceId : purged) {
+      entity(persistenceId).write(persistenceId);
+      result(journal.purge(persistenceId));
+    }
+
+    result(management.updateOffset(id, Offset.timestamp(beginning)));
+    result(management.resume(id));
+
+    eventually().until(() -> seen.containsAll(purged));
   }
 
   @Test
@@ -258,18 +290,15 @@ class RegisteredProjectionTest {
   }
 
   /** Unlike Akka's provider, this one reveals its slices only when its query starts. */
-  private ProjectionId startWithOwnProvider(String name, String key, int minSlice, int maxSlice) {
-    ProjectionId id = ProjectionId.of(name, key);
+  private Projection<EventEnvelope<String>> withOwnProvider(ProjectionId id) {
     var provider =
         new QueryProvider<EventEnvelope<String>>(
             stored ->
                 JournalQueries.get(system)
-                    .eventsBySlices(name, minSlice, maxSlice, stored.orElse(Offset.noOffset())),
+                    .eventsBySlices(id.name(), 0, 1023, stored.orElse(Offset.noOffset())),
             EventEnvelope::offset);
-    projections.start(
-        TidemarkProjection.atLeastOnce(id, provider, () -> handler(it -> seen.add(it.event())))
-            .withSaveOffset(1, SOON));
-    return id;
+    return TidemarkProjection.atLeastOnce(id, provider, () -> handler(it -> seen.add(it.event())))
+        .withSaveOffset(1, SOON);
   }
 
   @Test

@@ -17,6 +17,7 @@ import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
+import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
 import io.tidemark.internal.readers.ReaderRequest;
@@ -46,6 +47,7 @@ final class InstanceOffsets {
   final OffsetSerializer serializer;
   private final ActorSystem<?> system;
   private final AnySourceProvider<?, ?> provider;
+  private volatile boolean hasStartedQuery;
 
   InstanceOffsets(
       ActorSystem<?> system, ProjectionId projectionId, AnySourceProvider<?, ?> provider) {
@@ -98,6 +100,20 @@ final class InstanceOffsets {
       return Optional.of(query.inSlices(slices.minSlice(), slices.maxSlice()));
     }
     return Optional.of(query);
+  }
+
+  /** Notes that the instance's record now names the query that this release runs. */
+  void markQueryStarted() {
+    hasStartedQuery = true;
+  }
+
+  /** Returns whether this release declares that the projection's number of instances changes. */
+  boolean isResized() {
+    return system
+        .settings()
+        .config()
+        .getStringList(ProjectionStore.RESIZED_SETTING)
+        .contains(id.name());
   }
 
   /** Returns the instance's stored offset, if it has one. */
@@ -166,36 +182,39 @@ final class InstanceOffsets {
     offset.ifPresent(this::requireSupportedOffset);
     // Check the whole range first, so that an offset of too few slices changes no partition.
     offsetUpdate(offset, query);
-    // The instance may start with other slices than it had, so its own record keeps the offset too,
-    // unless that consists of positions in the present slices.
+    // The instance may next start in another journal, so its own record keeps the offset too,
+    // unless
+    // that consists of positions in the present journal.
     UnaryOperator<ProjectionRecord> instanceUpdate =
         offset.orElse(null) instanceof JournalOffset
             ? old -> old.withProgress(Phase.STARTED, List.of(), List.of())
             : old -> withSerializedOffset(old, offset);
-    return Stages.traverse(idsOf(query), part -> replaceOffsetOfPart(part, offset))
+    List<ProjectionRecordId.Slices> parts = idsOf(query);
+    return Stages.traverse(parts, this::read)
+        .thenAccept(records -> requireKnownSlices(query, records))
+        .thenCompose(known -> Stages.traverse(parts, part -> replaceOffsetOfPart(part, offset)))
         .thenCompose(replaced -> takeOver(instanceUpdate));
+  }
+
+  /**
+   * Refuses to change an offset if the instance may have other slices than at its last start. The
+   * change would then miss some of its slices, or hit those of another instance.
+   */
+  private void requireKnownSlices(Query lastQuery, List<ProjectionRecord> records) {
+    boolean mayDiffer = isResized() || records.stream().anyMatch(it -> it.owners().size() > 1);
+    boolean areKnown = hasStartedQuery || provider.original() instanceof BySlicesSourceProvider;
+    if (lastQuery.isBySlices() && mayDiffer && !areKnown) {
+      throw new IllegalArgumentException(
+          "%s keeps its offset, because the projection has been resized, and its source provider does not say which slices it reads now. Let the provider implement BySlicesSourceProvider, or change the offset while the instance runs"
+              .formatted(id.describe()));
+    }
   }
 
   private CompletionStage<?> replaceOffsetOfPart(
       ProjectionRecordId.Slices part, Optional<Object> offset) {
-    return read(part)
-        .thenCompose(
-            old ->
-                hasLost(part, old)
-                    ? CompletableFuture.completedFuture(null)
-                    : store
-                        .call(it -> it.takeOver(part, offsetUpdate(offset, part.query())))
-                        .thenCompose(replaced -> registerAnewIf(offset.isEmpty(), part.query())));
-  }
-
-  /**
-   * Returns whether another instance has taken over a partition that this instance is only assumed
-   * to read, because its provider does not say which slices it has now.
-   */
-  private boolean hasLost(ProjectionRecordId.Slices part, ProjectionRecord record) {
-    return part.query().isBySlices()
-        && !(provider.original() instanceof BySlicesSourceProvider)
-        && record.owner().filter(owner -> !owner.key().equals(id.key())).isPresent();
+    return store
+        .call(it -> it.takeOver(part, offsetUpdate(offset, part.query())))
+        .thenCompose(replaced -> registerAnewIfCleared(part.query(), offset));
   }
 
   /**
@@ -203,9 +222,9 @@ final class InstanceOffsets {
    * of purged entities. This must therefore follow the write that clears the offset, which may
    * fail. Any other offset may be meant to skip an event, and keeps the registration.
    */
-  CompletionStage<?> registerAnewIf(boolean isCleared, Query query) {
+  private CompletionStage<?> registerAnewIfCleared(Query query, Optional<Object> offset) {
     var rewind = new ReaderRequest.Rewind(query.readerId(id.name()));
-    List<Integer> partitions = isCleared ? query.partitions() : List.of();
+    List<Integer> partitions = offset.isEmpty() ? query.partitions() : List.of();
     return Stages.traverse(partitions, it -> journalOf(query).updateReader(it, rewind));
   }
 

@@ -77,9 +77,7 @@ record OffsetOwnership(ActorSystem<?> system, InstanceOffsets offsets, String ac
               .formatted(known.key()));
     }
     // Slices that have owned the record before need no declaration, so that a rollback works.
-    List<String> resized =
-        system.settings().config().getStringList(ProjectionStore.RESIZED_SETTING);
-    if (known == null && !previous.isEmpty() && !resized.contains(offsets.id.name())) {
+    if (known == null && !previous.isEmpty() && !offsets.isResized()) {
       throw refusal(
           "the projection has read the slices %s, so an instance for the slices %s would share that progress. Give each projection its own name. If you have changed the number of instances, add the projection's name to %s"
               .formatted(previous.get(0).slices(), self.slices(), ProjectionStore.RESIZED_SETTING));

@@ -209,6 +209,7 @@ final class OffsetWriter implements QueryObserver {
               .thenApply(
                   records -> {
                     query = startingQuery;
+                    offsets.markQueryStarted();
                     return offsets.offsetAtPositionsOf(records, startingQuery);
                   });
         });
@@ -282,14 +283,13 @@ final class OffsetWriter implements QueryObserver {
     String slices = startingQuery.minSlice() + "-" + startingQuery.maxSlice();
     // If two conflicting instances start together, this order lets one of them win everywhere.
     for (ProjectionRecordId id : ids) {
-      takenOver = takenOver.thenCompose(done -> takeOver(id, slices, record -> record));
+      takenOver = takenOver.thenCompose(done -> takeOver(id, slices, this::withOffsetOfInstance));
     }
     ProjectionRecord instance =
         instanceRecord()
             .withSource(startingQuery)
             .withProgress(Phase.STARTED, List.of(), List.of());
     return takenOver
-        .thenCompose(done -> Stages.traverse(ids, this::applyOffsetOfInstance))
         .thenCompose(
             done ->
                 Stages.traverse(
@@ -302,18 +302,17 @@ final class OffsetWriter implements QueryObserver {
   }
 
   /**
-   * Applies an offset that an operator or a finite query has stored before this query was known.
+   * Applies an offset that an operator or a finite query has stored before this query was known. If
+   * another query was known then, the offset was meant for its slices, so it must not replace the
+   * progress in slices that the instance has gained since.
    */
-  private CompletionStage<?> applyOffsetOfInstance(ProjectionRecordId.Slices id) {
+  private ProjectionRecord withOffsetOfInstance(ProjectionRecord record) {
     ProjectionRecord instance = instanceRecord();
-    if (instance.phase() != Phase.RESET && instance.offset().isEmpty()) {
-      return CompletableFuture.completedFuture(null);
-    }
-    ProjectionRecord old = requireOwned(id).record();
-    // A record still has a saved offset if the instance has gained its slices since the clearing.
-    boolean isCleared = instance.offset().isEmpty() && old.phase() == Phase.SAVED;
-    return write(id, old.withProgress(Phase.RESET, List.of(), instance.offset()))
-        .thenCompose(written -> offsets.registerAnewIf(isCleared, id.query()));
+    boolean hasOffset = instance.phase() == Phase.RESET || !instance.offset().isEmpty();
+    boolean applies = record.phase() == Phase.NEW || !(instance.source() instanceof Query);
+    return hasOffset && applies
+        ? record.withProgress(Phase.RESET, List.of(), instance.offset())
+        : record;
   }
 
   @Override
