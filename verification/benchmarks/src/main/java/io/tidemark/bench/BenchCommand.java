@@ -3,7 +3,6 @@ package io.tidemark.bench;
 import io.tidemark.bench.budget.BudgetCommand;
 import io.tidemark.bench.limits.LimitsCommand;
 import io.tidemark.bench.machines.MachinesBenchCommand;
-import io.tidemark.bench.overload.OverloadCommand;
 import io.tidemark.bench.recovery.CatchUpCommand;
 import io.tidemark.bench.recovery.EntityFailoverCommand;
 import io.tidemark.bench.recovery.FailoverCommand;
@@ -47,7 +46,6 @@ import picocli.CommandLine.Command;
       TransactionsCommand.class,
       FailoverCommand.class,
       MachinesBenchCommand.class,
-      OverloadCommand.class,
       LimitsCommand.class,
       EntityFailoverCommand.class,
       CatchUpCommand.class,
