@@ -8,7 +8,6 @@ import io.tidemark.bench.harness.BenchmarkRunner;
 import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.DurationOptions;
 import io.tidemark.bench.harness.MeasurementWindow;
-import io.tidemark.bench.harness.RepeatedMeasurement;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.bench.workload.RecordCountCheck;
@@ -36,20 +35,18 @@ import picocli.CommandLine.Option;
           + " share."
     })
 public final class LatencyCommand implements Callable<Integer> {
+  private static final String TOPIC = "latency";
   private static final int MAX_RATE = 10_000_000;
 
   @Mixin private ClusterOptions cluster;
   @Mixin private LoadOptions load = new LoadOptions(8);
   @Mixin private DurationOptions time;
-  @Mixin private RepeatedMeasurement turns;
 
   @Option(
       names = "--rate",
       paramLabel = "N",
       description = "Records a second, to all partitions together (default: ${DEFAULT-VALUE}).")
   private int rate = 1_000;
-
-  private int topics;
 
   @Override
   public Integer call() throws Exception {
@@ -62,16 +59,14 @@ public final class LatencyCommand implements Callable<Integer> {
     load.addTo(parameters);
     time.addTo(parameters);
     cluster.addTo(parameters);
-    return BenchmarkRunner.execute(
-        cluster, parameters, List.of(), turns.of(cluster, parameters, this::measure));
+    return BenchmarkRunner.execute(cluster, parameters, List.of(), this::measure);
   }
 
   private RunResults measure(BenchCluster bench) throws Exception {
-    String topic = "latency-" + ++topics;
-    bench.createTopic(topic, load.partitions());
+    bench.createTopic(TOPIC, load.partitions());
     AckRecorder tally = new AckRecorder(load.partitions());
     RecordWriter writer =
-        RecordWriter.atRate(bench, load, topic, tally, rate, RecordWriter.Key.NONE);
+        RecordWriter.atRate(bench, load, TOPIC, tally, rate, RecordWriter.Key.NONE);
     MeasurementWindow window =
         MeasurementWindow.measure(bench, tally, time.warmup(), time.seconds());
     await(writer.stop());
@@ -79,8 +74,7 @@ public final class LatencyCommand implements Callable<Integer> {
     window.addLatencies(figures);
     window.addThroughput(figures, load.size());
     window.used().addTo(figures, window.records());
-    RecordCountCheck.of(bench, topic, tally).addTo(figures, load.acks(), tally);
-    await(bench.client().admin().deleteTopic(topic));
+    RecordCountCheck.of(bench, TOPIC, tally).addTo(figures, load.acks(), tally);
     return figures;
   }
 }

@@ -1,23 +1,18 @@
 package io.tidemark.bench.topics;
 
-import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import io.tidemark.bench.harness.AckRecorder;
 import io.tidemark.bench.harness.BenchCluster;
-import io.tidemark.bench.harness.BenchmarkReport;
 import io.tidemark.bench.harness.BenchmarkRunner;
 import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.DurationOptions;
 import io.tidemark.bench.harness.MeasurementWindow;
+import io.tidemark.bench.harness.RepeatedMeasurement;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.bench.workload.BacklogReader;
 import io.tidemark.bench.workload.LoadOptions;
 import io.tidemark.bench.workload.RecordCountCheck;
 import io.tidemark.bench.workload.RecordWriter;
-import io.tidemark.common.PartitionDescription;
-import java.io.BufferedReader;
-import java.io.InputStreamReader;
-import java.nio.charset.StandardCharsets;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -45,13 +40,14 @@ public final class ReadBacklogCommand implements Callable<Integer> {
   @Mixin private ClusterOptions cluster;
   @Mixin private LoadOptions load = new LoadOptions(8);
   @Mixin private DurationOptions time;
+  @Mixin private RepeatedMeasurement turns;
 
   @Option(
       names = "--source",
       paramLabel = "NAME",
       description =
           "The Consumer source to use: plain, or committable with a commit of all offsets (default:"
-              + " ${DEFAULT-VALUE}).")
+              + " ${DEFAULT-VALUE}). With --turns, each line of input names the source.")
   private String source = "plain";
 
   @Option(
@@ -60,39 +56,27 @@ public final class ReadBacklogCommand implements Callable<Integer> {
       description = "Total size of the values in all partitions (default: ${DEFAULT-VALUE}).")
   private int backlog = 1_024;
 
-  @Option(
-      names = "--turns",
-      description = "Reads source names from standard input. Measures each one, and prints JSON.")
-  private boolean turns;
-
-  @Option(
-      names = "--restart",
-      description = "Kills and restarts all nodes before reading, so that new processes serve it.")
-  private boolean restart;
-
   @Override
   public Integer call() throws Exception {
     cluster.check();
     load.check(cluster);
     time.check(cluster);
-    checkSource(source);
+    Map<String, Object> parameters = selectSource(source);
     cluster.require("--backlog", backlog, 1, MAX_BACKLOG);
     cluster.requireSpace(
         "--backlog " + backlog, 2.0 * BenchCluster.NODES * records() * (load.size() + 20));
-    return BenchmarkRunner.execute(cluster, parameters(source), List.of(), this::measure);
+    return BenchmarkRunner.execute(cluster, parameters, List.of(), this::measure);
   }
 
-  private void checkSource(String name) {
+  /** Makes the next measurement use the named source, and returns the parameters to report. */
+  private Map<String, Object> selectSource(String name) {
     cluster.require(
         name.equals("plain") || name.equals("committable"),
         "--source " + name + "; allowed: plain, committable");
-  }
-
-  private Map<String, Object> parameters(String name) {
+    source = name;
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("source", name);
     parameters.put("backlog", backlog);
-    parameters.put("restarted", restart ? "yes" : "no");
     load.addTo(parameters);
     time.addTo(parameters);
     cluster.addTo(parameters);
@@ -106,61 +90,20 @@ public final class ReadBacklogCommand implements Callable<Integer> {
   private RunResults measure(BenchCluster bench) throws Exception {
     bench.createTopic(TOPIC, load.partitions());
     AckRecorder written = RecordWriter.backlog(bench, load, TOPIC, backlog);
-    if (restart) {
-      restartNodes(bench);
-    }
-    RunResults figures = turns ? readInTurns(bench, written) : read(bench, written, source);
+    RunResults figures =
+        turns.of(cluster, this::selectSource, running -> read(running, written)).run(bench);
     RecordCountCheck.of(bench, TOPIC, written).addTo(figures, load.acks(), written);
     return figures;
   }
 
-  /** Returns when the preferred replicas lead again, so that all nodes share the work. */
-  private static void restartNodes(BenchCluster bench) throws Exception {
-    bench.nodes().killAll();
-    bench.nodes().startAll();
-    List<PartitionDescription> partitions =
-        bench.processes().awaitInSync("restart", TOPIC).partitions();
-    for (int i = 0; i < partitions.size(); i++) {
-      if (!isLedByPreferred(partitions.get(i))) {
-        await(bench.client().admin().electPreferredLeader(TOPIC, i));
-      }
-    }
-    bench
-        .processes()
-        .awaitTopic(
-            "leaders",
-            TOPIC,
-            it -> it.partitions().stream().allMatch(ReadBacklogCommand::isLedByPreferred));
-  }
-
-  private static boolean isLedByPreferred(PartitionDescription partition) {
-    return partition.leader() == partition.replicas().get(0);
-  }
-
-  private RunResults readInTurns(BenchCluster bench, AckRecorder written) throws Exception {
-    BufferedReader in =
-        new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
-    for (String name = in.readLine(); name != null; name = in.readLine()) {
-      checkSource(name);
-      BenchmarkReport report =
-          new BenchmarkReport(
-              cluster.name(), parameters(name), List.of(read(bench, written, name)));
-      if (!report.isOk()) {
-        return report.runs().get(0);
-      }
-      System.out.println(report.json());
-    }
-    return new RunResults();
-  }
-
-  private RunResults read(BenchCluster bench, AckRecorder written, String name) throws Exception {
+  private RunResults read(BenchCluster bench, AckRecorder written) throws Exception {
     AckRecorder read = new AckRecorder(load.partitions());
     BacklogReader reader =
         new BacklogReader(
             bench.client(),
             bench.processes().system(),
             new BacklogReader.Backlog(TOPIC, load.partitions(), written.acknowledged()),
-            name.equals("committable"),
+            source.equals("committable"),
             read);
     MeasurementWindow window =
         MeasurementWindow.measure(bench, read, time.warmup(), time.seconds());

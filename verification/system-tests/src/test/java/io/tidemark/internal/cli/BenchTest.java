@@ -61,17 +61,13 @@ class BenchTest {
 
   @Test
   @Tag("share-demo-and-benchmarks")
-  void the_read_benchmark_reads_the_whole_backlog_from_restarted_nodes() throws Exception {
-    CommandLineProcess bench =
-        start("read --restart --backlog 4 --partitions 3 --seconds 1 --warmup 0");
+  void the_read_benchmark_reads_the_backlog_and_loses_no_record() throws Exception {
+    CommandLineProcess bench = start("read --backlog 4 --partitions 3 --seconds 1 --warmup 0");
 
     assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
     JsonNode found = bench.json();
     assertThat(found.get("recordsPerSecond").intValue()).as(found::toString).isGreaterThan(0);
     assertEquals(0, found.get("lost").intValue());
-    assertThat(bench.childrenSeen())
-        .as("children seen: " + bench.childrenSeen())
-        .isGreaterThanOrEqualTo(6);
     bench.assertNothingLeft();
   }
 

@@ -1,7 +1,6 @@
 package io.tidemark.benchmark;
 
 import java.time.Duration;
-import java.util.Random;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -25,16 +24,11 @@ final class BacklogRun {
     this.peer = peer;
   }
 
-  static void prepare(Plan plan, Peer peer, Nodes nodes) throws Exception {
+  static void prepare(Plan plan, Peer peer) throws Exception {
     new BacklogRun(plan, peer).write();
-    if (plan.restart) {
-      nodes.restart();
-      peer.awaitRestart(nodes);
-    }
   }
 
-  static Measurement measure(String contestant, Plan plan, Peer peer, Nodes nodes)
-      throws Exception {
+  static Measurement measure(Plan plan, Peer peer, Nodes nodes) throws Exception {
     BacklogRun run = new BacklogRun(plan, peer);
     Thread reader = new Thread(run::read, "reader");
     reader.setDaemon(true);
@@ -54,18 +48,15 @@ final class BacklogRun {
     reader.interrupt();
     reader.join();
     run.check();
-    return Measurement.ofReading(contestant, plan, records, client, ofNodes);
+    return Measurement.ofReading(plan, records, client, ofNodes);
   }
 
   private void write() throws Exception {
-    byte[] request = new byte[plan.size * peer.recordsInRequest()];
-    new Random(plan.size).nextBytes(request);
-    int requests = Math.max(1, plan.backlogRecords() / peer.recordsInRequest());
+    int requests = plan.backlogRecords();
     CountDownLatch unanswered = new CountDownLatch(requests);
     for (int i = 0; i < requests; i++) {
       peer.send(
           i % plan.partitions,
-          request,
           failed -> {
             if (failed != null) {
               failure.compareAndSet(null, failed);

@@ -2,17 +2,12 @@ package io.tidemark.benchmark;
 
 import static io.tidemark.benchmark.Contestant.BASELINE_PREFIX;
 import static io.tidemark.benchmark.Contestant.COMMITTABLE;
-import static io.tidemark.benchmark.Contestant.JRAFT_BATCHED;
 import static io.tidemark.benchmark.Contestant.JRAFT_GROUPS;
-import static io.tidemark.benchmark.Contestant.KAFKA_COMMITTING;
 import static io.tidemark.benchmark.Contestant.TIDEMARK;
 
 import io.tidemark.bench.callers.CpuTime;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
@@ -63,9 +58,10 @@ public final class ClusterBenchmark implements Callable<Integer> {
       names = "--against",
       split = ",",
       description =
-          "Some of kafka, jraft and etcd; default: all that can run the workload. For read"
-              + " also kafka-committing, and for commands and orders jraft-batched, or"
-              + " jraft-groups with a Raft group for each of Tidemark's partitions")
+          "The other systems; default: kafka for topics, jraft for state machines, and etcd for"
+              + " the map. For read also kafka-committing, and for commands and orders"
+              + " jraft-batched, or jraft-groups with a Raft group for each of Tidemark's"
+              + " partitions")
   private List<String> against;
 
   @Option(
@@ -74,9 +70,6 @@ public final class ClusterBenchmark implements Callable<Integer> {
           "Another checkout of Tidemark to measure; can be repeated. Other systems then run only"
               + " with --against")
   private List<Path> baselines = new ArrayList<>();
-
-  @Option(names = "--peers-only", description = "Leaves Tidemark itself out")
-  private boolean peersOnly;
 
   @Option(names = "--jvm-options", description = "For all JVMs of all systems; default: none")
   private String jvmOptions = "";
@@ -130,29 +123,16 @@ public final class ClusterBenchmark implements Callable<Integer> {
   public Integer call() throws Exception {
     plan.check();
     boolean reads = plan.workload == Plan.Workload.READ;
-    List<String> peers = plan.workload.peers();
-    List<String> contestants =
-        new ArrayList<>(
-            Objects.requireNonNullElse(against, baselines.isEmpty() ? peers : List.of()));
-    List<String> allowed =
-        switch (plan.workload) {
-          case READ -> List.of("kafka", KAFKA_COMMITTING);
-          case COMMANDS, ORDERS -> List.of("jraft", JRAFT_BATCHED, JRAFT_GROUPS);
-          default -> peers;
-        };
+    List<String> allowed = plan.workload.peers();
+    List<String> byDefault = baselines.isEmpty() ? List.of(allowed.get(0)) : List.of();
+    List<String> contestants = new ArrayList<>(Objects.requireNonNullElse(against, byDefault));
     for (String peer : contestants) {
       if (!allowed.contains(peer)) {
         throw new IllegalArgumentException("--against takes some of " + allowed + ", not " + peer);
       }
     }
-    if (peersOnly && plan.partitions == 0 && contestants.contains(JRAFT_GROUPS)) {
-      throw new IllegalArgumentException("jraft-groups needs --partitions with --peers-only");
-    }
-    tidemarkPartitions = plan.partitions;
     contestants.addAll(0, baselines.stream().map(ClusterBenchmark::nameOfBaseline).toList());
-    if (!peersOnly) {
-      contestants.addAll(0, reads ? List.of(TIDEMARK, COMMITTABLE) : List.of(TIDEMARK));
-    }
+    contestants.addAll(0, reads ? List.of(TIDEMARK, COMMITTABLE) : List.of(TIDEMARK));
     Files.createDirectories(plan.directory);
     Files.createDirectories(results.toAbsolutePath().getParent());
     UsedMemory memory = new UsedMemory(home().resolve("verification/benchmarks/target/holes"));
@@ -215,13 +195,11 @@ public final class ClusterBenchmark implements Callable<Integer> {
     if (!plan.turns) {
       clusters.stopAll();
     }
-    // The other contestants count each commit, command or query as one record.
+    // The other contestants count each command or query as one record.
     Measurement measurement =
-        Measurement.parse(
-                json.replaceAll("(commits|commands|queries)PerSecond", "recordsPerSecond"))
+        Measurement.parse(json.replaceAll("(commands|queries)PerSecond", "recordsPerSecond"))
             .with("contestant", contestant)
             .with("callers", plan.onNodes ? "nodes" : "client")
-            .with("roundTripMs", roundTripMs())
             .with("flush", plan.flush.toString())
             .with("workload", plan.workload.toString())
             .with("rate", plan.rate)
@@ -231,22 +209,6 @@ public final class ClusterBenchmark implements Callable<Integer> {
       tidemarkPartitions = (int) measurement.number("partitions");
     }
     return plan.turns ? measurement.with("compilerPercent", used.compilerPercent()) : measurement;
-  }
-
-  /**
-   * Measures the round-trip time of the loopback interface, which netem may delay. Opening a TCP
-   * connection takes one round trip.
-   */
-  private static long roundTripMs() throws IOException {
-    long least = Long.MAX_VALUE;
-    try (ServerSocket server = new ServerSocket(0, 0, InetAddress.getLoopbackAddress())) {
-      for (int i = 0; i < 10; i++) {
-        long start = System.nanoTime();
-        new Socket(server.getInetAddress(), server.getLocalPort()).close();
-        least = Math.min(least, System.nanoTime() - start);
-      }
-    }
-    return least / 1_000_000;
   }
 
   /** Names the settings that differ from the systems' defaults, so that a chart can label them. */

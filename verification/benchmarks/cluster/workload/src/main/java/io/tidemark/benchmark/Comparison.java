@@ -54,22 +54,15 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
   }
 
   private static Comparison of(Setup setup, List<Measurement> runs) {
-    Plan.Workload workload = Plan.Workload.valueOf(setup.workload().toUpperCase(Locale.ROOT));
+    Plan.Workload workload = setup.workload();
     String size = setup.size() % 1024 == 0 ? setup.size() / 1024 + " KiB" : setup.size() + " B";
-    String flush =
-        switch (setup.flush()) {
-          case "os" -> "not flushed";
-          case "each-commit" -> "flushed";
-          default -> "default settings";
-        };
+    String flush = setup.flush().equals("os") ? "not flushed" : "flushed";
     String rate = String.format(Locale.ROOT, "%,d", setup.rate());
     String inFlight = String.format(Locale.ROOT, "%,d", setup.inFlight());
     String title =
         switch (workload) {
           case THROUGHPUT -> "Write records of " + size + ", " + flush;
           case READ -> "Read records of " + size;
-          case LATENCY -> "p99 of " + rate + " writes a second, " + flush;
-          case TRANSACTIONS -> "Commit transactions, " + flush;
           case COMMANDS ->
               "Commands, " + inFlight + (setup.onNodes() ? " callers on the nodes" : " in flight");
           case ORDERS ->
@@ -80,26 +73,15 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
           case PUTS -> "Puts into the map, " + inFlight + " in flight";
           case GETS -> "Gets from the map, " + inFlight + " in flight";
         };
-    if (workload.callsMachine() && setup.rate() > 0) {
+    if (setup.rate() > 0) {
       String fixedRate = "p99 at %s %s a second".formatted(rate, workload);
       return new Comparison(
           "machines", fixedRate, LATENCY_UNIT, values(runs, "contestant", "p99Ms"));
     }
-    if (workload == Plan.Workload.LATENCY) {
-      return new Comparison("latency", title, LATENCY_UNIT, values(runs, "contestant", "p99Ms"));
-    }
-    if (workload.callsMachine() && setup.roundTripMs() > 0) {
-      String delayed = "p50 of %s, round trip of %s ms".formatted(workload, setup.roundTripMs());
-      return new Comparison("machines", delayed, LATENCY_UNIT, values(runs, "contestant", "p50Ms"));
-    }
-    String counted =
-        workload.callsMachine()
-            ? "calls"
-            : workload == Plan.Workload.TRANSACTIONS ? "commits" : "records";
     return new Comparison(
         workload.callsMachine() ? "machines" : "log",
         title,
-        counted + "/s",
+        workload.callsMachine() ? "calls/s" : "records/s",
         values(runs, "contestant", "recordsPerSecond"));
   }
 

@@ -52,7 +52,7 @@ record Contestant(List<?> cluster, List<String> command, String turn) {
                 home.resolve("bin/tidemark").toString(),
                 "bench",
                 plan.workload.callsMachine() ? "machines" : plan.workload.toString(),
-                "--flush=" + (plan.flush == Plan.Flush.OS ? "os" : "each-commit"),
+                "--flush=" + plan.flush,
                 "--directory=" + plan.directory,
                 "--json"));
     if (plan.turns) {
@@ -96,12 +96,8 @@ record Contestant(List<?> cluster, List<String> command, String turn) {
       options.add("--in-flight=" + plan.inFlight);
       options.add("--on-nodes=" + plan.onNodes);
       options.add("--types=" + plan.types);
-    } else if (plan.workload == Plan.Workload.LATENCY) {
-      // Like the other contestants, send each record without waiting for a batch.
-      options.add("--linger=0");
     } else if (plan.workload == Plan.Workload.READ) {
       options.add("--backlog=" + plan.backlog);
-      options.add("--restart=" + plan.restart);
     }
     return options;
   }

@@ -18,17 +18,15 @@ import picocli.CommandLine.Mixin;
 public final class ContestantMain implements Callable<Integer> {
   @Mixin private Plan plan;
 
-  private final String contestant;
   private final Peer.Starter starter;
 
-  private ContestantMain(String contestant, Peer.Starter starter) {
-    this.contestant = contestant;
+  private ContestantMain(Peer.Starter starter) {
     this.starter = starter;
   }
 
   /** Runs the benchmark, and then exits the JVM. */
   public static void run(String contestant, Peer.Starter starter, String[] args) {
-    CommandLine command = new CommandLine(new ContestantMain(contestant, starter));
+    CommandLine command = new CommandLine(new ContestantMain(starter));
     System.exit(
         command.setCommandName(contestant).setCaseInsensitiveEnumValuesAllowed(true).execute(args));
   }
@@ -39,7 +37,7 @@ public final class ContestantMain implements Callable<Integer> {
     try (Nodes nodes = new Nodes(plan.directory)) {
       try (Peer peer = starter.start(plan, nodes)) {
         if (plan.workload == Plan.Workload.READ) {
-          BacklogRun.prepare(plan, peer, nodes);
+          BacklogRun.prepare(plan, peer);
         }
         if (plan.turns) {
           measureTurns(peer, nodes);
@@ -64,12 +62,10 @@ public final class ContestantMain implements Callable<Integer> {
 
   private Measurement measure(Peer peer, Nodes nodes) throws Exception {
     if (plan.workload == Plan.Workload.READ) {
-      return BacklogRun.measure(contestant, plan, peer, nodes);
+      return BacklogRun.measure(plan, peer, nodes);
     }
     Measurement result =
-        plan.onNodes
-            ? Load.runOnNodes(contestant, plan, peer, nodes)
-            : Load.run(contestant, plan, peer, nodes);
+        plan.onNodes ? Load.runOnNodes(plan, peer, nodes) : Load.run(plan, peer, nodes);
     if (plan.turns) {
       peer.deleteRecords(nodes);
     }

@@ -4,7 +4,6 @@ import com.sun.management.OperatingSystemMXBean;
 import io.tidemark.bench.callers.CallerLoad;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
-import java.util.Random;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -15,9 +14,9 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Generates the load for one benchmark run against Kafka, SOFAJRaft or etcd, and measures
- * throughput, latency and CPU time. One thread sends requests to the partitions round-robin, either
- * as fast as possible or at a fixed rate. Afterwards, the number of stored records is compared with
- * the number acknowledged.
+ * throughput, latency and CPU time. One thread sends requests to the partitions round-robin, as
+ * fast as possible. Afterwards, the number of stored records is compared with the number
+ * acknowledged.
  */
 final class Load {
   private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -25,13 +24,11 @@ final class Load {
 
   private final Plan plan;
   private final Peer peer;
-  private final byte[] request;
 
-  /** Limits the requests to state machines. The clients of the logs have their own limits. */
+  /** Limits the requests to state machines. Kafka's producer has its own limit. */
   private final Semaphore inFlight;
 
   // Values of System.nanoTime. The measurement includes "from" and excludes "to".
-  private final long began = System.nanoTime();
   private final long from;
   private final long to;
 
@@ -45,14 +42,11 @@ final class Load {
     this.plan = plan;
     this.peer = peer;
     inFlight = new Semaphore(plan.inFlight);
-    // Not compressible, and always the same.
-    request = new byte[plan.size * peer.recordsInRequest()];
-    new Random(plan.size).nextBytes(request);
-    from = began + TimeUnit.SECONDS.toNanos(plan.warmUp);
+    from = System.nanoTime() + TimeUnit.SECONDS.toNanos(plan.warmUp);
     to = from + TimeUnit.SECONDS.toNanos(plan.seconds);
   }
 
-  static Measurement run(String contestant, Plan plan, Peer peer, Nodes nodes) throws Exception {
+  static Measurement run(Plan plan, Peer peer, Nodes nodes) throws Exception {
     long storedBefore = peer.stored();
     Load load = new Load(plan, peer);
     Thread sender = new Thread(load::send, "sender");
@@ -63,20 +57,18 @@ final class Load {
     sleepUntil(load.to);
     Duration cpu = nodes.cpu().plusNanos(cpuNanos()).minus(cpuBefore);
     load.awaitAnswers(sender);
-    long records = load.measured.sum() * peer.recordsInRequest();
+    long records = load.measured.sum();
     if (records == 0) {
       throw new IllegalStateException(
           "nothing was acknowledged within the %s s measured".formatted(plan.seconds));
     }
     long written = plan.workload.queriesMachine() ? 0 : load.acknowledged.sum();
-    long lost = written * peer.recordsInRequest() - (peer.stored() - storedBefore);
-    return Measurement.of(
-        contestant, plan, records, load.latencies, cpu.toNanos() / 1e9, Math.max(0, lost));
+    long lost = written - (peer.stored() - storedBefore);
+    return Measurement.of(plan, records, load.latencies, cpu.toNanos() / 1e9, Math.max(0, lost));
   }
 
   /** Like {@link #run}, but the load is generated inside the nodes' processes. */
-  static Measurement runOnNodes(String contestant, Plan plan, Peer peer, Nodes nodes)
-      throws Exception {
+  static Measurement runOnNodes(Plan plan, Peer peer, Nodes nodes) throws Exception {
     long storedBefore = peer.stored();
     boolean orders = plan.workload == Plan.Workload.ORDERS;
     nodes.callers.prepare(
@@ -90,42 +82,25 @@ final class Load {
     Histogram latencies = nodes.callers.takeLatencies();
     Duration cpu = nodes.cpu().plusNanos(cpuNanos()).minus(cpuBefore);
     long lost = nodes.callers.stop() - (peer.stored() - storedBefore);
-    return Measurement.of(
-        contestant, plan, latencies.getTotalCount(), latencies, cpu.toNanos() / 1e9, lost);
+    return Measurement.of(plan, latencies.getTotalCount(), latencies, cpu.toNanos() / 1e9, lost);
   }
 
   private void send() {
     try {
-      if (plan.workload == Plan.Workload.LATENCY) {
-        sendAtRate();
-      } else {
-        for (int i = 0; System.nanoTime() - to < 0 && failure.get() == null; i++) {
-          if (plan.workload.callsMachine()) {
-            inFlight.acquire();
-          }
-          send(i % plan.partitions, System.nanoTime());
+      for (int i = 0; System.nanoTime() - to < 0 && failure.get() == null; i++) {
+        if (plan.workload.callsMachine()) {
+          inFlight.acquire();
         }
+        long sentAt = System.nanoTime();
+        sent.increment();
+        peer.send(i % plan.partitions, failed -> done(sentAt, failed));
       }
     } catch (Exception e) {
       failure.compareAndSet(null, e);
     }
   }
 
-  private void sendAtRate() throws Exception {
-    int records = plan.rate * (plan.warmUp + plan.seconds);
-    for (int i = 0; i < records && failure.get() == null; i++) {
-      long due = began + i * 1_000_000_000L / plan.rate;
-      sleepUntil(due);
-      send(i % plan.partitions, due);
-    }
-  }
-
-  private void send(int partition, long due) throws Exception {
-    sent.increment();
-    peer.send(partition, request, failed -> done(due, failed));
-  }
-
-  private void done(long due, Throwable failed) {
+  private void done(long sentAt, Throwable failed) {
     if (plan.workload.callsMachine()) {
       inFlight.release();
     }
@@ -134,8 +109,8 @@ final class Load {
       return;
     }
     long now = System.nanoTime();
-    if (isMeasured(due)) {
-      latencies.recordValue(Math.min(now - due, LONGEST_NANOS));
+    if (isMeasured(sentAt)) {
+      latencies.recordValue(Math.min(now - sentAt, LONGEST_NANOS));
     }
     if (isMeasured(now)) {
       measured.increment();

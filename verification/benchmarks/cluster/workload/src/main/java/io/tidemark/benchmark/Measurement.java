@@ -20,56 +20,41 @@ record Measurement(Map<String, Object> fields) {
   private static final Pattern FIELD =
       Pattern.compile("\"([A-Za-z0-9]+)\"\\s*:\\s*(?:\"([^\"\\\\]*)\"|([-+.0-9eE]+)|(\\w+))");
 
+  /** Creates the result of a benchmark that writes records or calls state machines. */
   static Measurement of(
-      String contestant,
-      Plan plan,
-      long records,
-      Histogram latencies,
-      double cpuSeconds,
-      long lost) {
-    Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("contestant", contestant);
-    fields.put("workload", plan.workload.toString());
-    fields.put("size", plan.size);
-    fields.put("partitions", plan.partitions);
-    fields.put("flush", plan.flush.toString());
+      Plan plan, long records, Histogram latencies, double cpuSeconds, long lost) {
+    Map<String, Object> fields = throughputFields(plan, records);
     fields.put("acks", "all");
-    if (plan.workload == Plan.Workload.LATENCY) {
-      fields.put("rate", plan.rate);
-    } else if (plan.workload.callsMachine()) {
+    if (plan.workload.callsMachine()) {
       fields.put("inFlight", plan.inFlight);
     }
-    fields.put("seconds", plan.seconds);
-    fields.put("recordsPerSecond", records / plan.seconds);
-    fields.put("mbPerSecond", records * (double) plan.size / 1e6 / plan.seconds);
     fields.put("p50Ms", latencies.getValueAtPercentile(50) / 1e6);
     fields.put("p99Ms", latencies.getValueAtPercentile(99) / 1e6);
     fields.put("p999Ms", latencies.getValueAtPercentile(99.9) / 1e6);
     fields.put("maxMs", latencies.getMaxValue() / 1e6);
     fields.put("cpuSeconds", cpuSeconds);
     fields.put("cpuMicrosPerRecord", cpuSeconds * 1e6 / Math.max(1, records));
-    // Losses are derived from end offsets, which also count transaction markers.
-    if (plan.workload != Plan.Workload.TRANSACTIONS) {
-      fields.put("lost", lost);
-    }
+    fields.put("lost", lost);
     return new Measurement(fields);
   }
 
   /** Creates the result of a read benchmark, given the CPU time of the client and of the nodes. */
-  static Measurement ofReading(
-      String contestant, Plan plan, long records, Duration client, Duration nodes) {
-    Map<String, Object> fields = new LinkedHashMap<>();
-    fields.put("contestant", contestant);
-    fields.put("workload", plan.workload.toString());
-    fields.put("size", plan.size);
-    fields.put("partitions", plan.partitions);
-    fields.put("flush", plan.flush.toString());
-    fields.put("seconds", plan.seconds);
-    fields.put("recordsPerSecond", records / plan.seconds);
-    fields.put("mbPerSecond", records * (double) plan.size / 1e6 / plan.seconds);
+  static Measurement ofReading(Plan plan, long records, Duration client, Duration nodes) {
+    Map<String, Object> fields = throughputFields(plan, records);
     fields.put("clientMicrosPerRecord", client.toNanos() / 1e3 / records);
     fields.put("nodesMicrosPerRecord", nodes.toNanos() / 1e3 / records);
     return new Measurement(fields);
+  }
+
+  /** Returns the fields of every result, apart from those that {@link ClusterBenchmark} adds. */
+  private static Map<String, Object> throughputFields(Plan plan, long records) {
+    Map<String, Object> fields = new LinkedHashMap<>();
+    fields.put("size", plan.size);
+    fields.put("partitions", plan.partitions);
+    fields.put("seconds", plan.seconds);
+    fields.put("recordsPerSecond", records / plan.seconds);
+    fields.put("mbPerSecond", records * (double) plan.size / 1e6 / plan.seconds);
+    return fields;
   }
 
   /** Reads a line that {@link #toJson} could have written. */

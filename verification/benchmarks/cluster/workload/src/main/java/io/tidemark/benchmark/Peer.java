@@ -12,16 +12,13 @@ public interface Peer extends AutoCloseable {
     Peer start(Plan plan, Nodes nodes) throws Exception;
   }
 
-  /** Records in one request of {@link #send}. */
-  int recordsInRequest();
-
   /**
-   * Sends a request to a partition; waits while too many are in flight.
+   * Sends one record, command or query to a partition or Raft group. It may wait while too many are
+   * in flight.
    *
-   * @param request values of records, one after the other; the same array each time
-   * @param done is given null when the request is acknowledged by a majority, or the failure
+   * @param done is given null when the request is acknowledged, or the failure
    */
-  void send(int partition, byte[] request, Consumer<Throwable> done) throws Exception;
+  void send(int partition, Consumer<Throwable> done) throws Exception;
 
   /**
    * Reads all records from the first to the last, again and again, until the thread is interrupted.
@@ -31,11 +28,6 @@ public interface Peer extends AutoCloseable {
    */
   default void read(long records, Runnable read) throws Exception {
     throw new UnsupportedOperationException("no consumer for this contestant");
-  }
-
-  /** Waits until all replicas are in sync again, and the preferred ones lead. */
-  default void awaitRestart(Nodes nodes) throws Exception {
-    throw new UnsupportedOperationException("no restart for this contestant");
   }
 
   /** Frees disk space between two runs on the same cluster, if the system supports that. */

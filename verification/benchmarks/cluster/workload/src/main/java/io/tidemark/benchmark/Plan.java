@@ -17,12 +17,8 @@ public final class Plan {
   public enum Workload {
     /** Writes records as fast as the cluster accepts them. */
     THROUGHPUT,
-    /** Writes records at a fixed rate. Latency counts from each record's scheduled send time. */
-    LATENCY,
     /** A backlog is written, and one consumer reads it again and again. */
     READ,
-    /** One transaction after the other, each with a record for every partition. */
-    TRANSACTIONS,
     /** Each command adds 1 to a replicated counter, and returns the sum. */
     COMMANDS,
     /** Callers on the nodes place orders, with skewed keys, timers and idempotency keys. */
@@ -43,12 +39,14 @@ public final class Plan {
       return this == QUERIES || this == GETS;
     }
 
-    /** The contestants that can run it. */
+    /** Returns the other systems that can run this workload. The first is the default. */
     List<String> peers() {
       return switch (this) {
-        case THROUGHPUT, LATENCY -> List.of("kafka", "jraft");
-        case READ, TRANSACTIONS -> List.of("kafka");
-        case COMMANDS, ORDERS, QUERIES -> List.of("jraft");
+        case THROUGHPUT -> List.of("kafka");
+        case READ -> List.of("kafka", Contestant.KAFKA_COMMITTING);
+        case COMMANDS, ORDERS ->
+            List.of("jraft", Contestant.JRAFT_BATCHED, Contestant.JRAFT_GROUPS);
+        case QUERIES -> List.of("jraft");
         case PUTS, GETS -> List.of("etcd");
       };
     }
@@ -64,9 +62,7 @@ public final class Plan {
     /** It is in the operating system's cache. */
     OS("os"),
     /** It was flushed to the disk. */
-    EACH_COMMIT("each-commit"),
-    /** For transactions: Tidemark flushes each commit, and Kafka does not. */
-    DEFAULTS("defaults");
+    EACH_COMMIT("each-commit");
 
     private final String name;
 
@@ -80,12 +76,8 @@ public final class Plan {
     }
   }
 
-  private static final int REQUEST_BYTES = 64 << 10;
-
   /** Topics have no default number of partitions, so the benchmark chooses one. */
   private static final int TOPIC_PARTITIONS = 8;
-
-  private static final int LATENCY_RATE = 1_000;
 
   /** The number of counters or map keys, which the requests use round-robin. */
   public static final int KEYS = 1_000;
@@ -123,8 +115,7 @@ public final class Plan {
 
   @Option(
       names = "--rate",
-      description =
-          "Requests per second; default: 1000 for latency, and no limit for callers on the nodes")
+      description = "Requests per second of the callers on the nodes; default: no limit")
   public int rate;
 
   @Option(
@@ -141,11 +132,6 @@ public final class Plan {
       names = "--turns",
       description = "Keeps the clusters running between runs, and adds warm-up runs")
   public boolean turns;
-
-  @Option(
-      names = "--restart",
-      description = "For read: kills and restarts all nodes after the backlog is written")
-  public boolean restart;
 
   @Option(
       names = "--on-nodes",
@@ -166,14 +152,6 @@ public final class Plan {
   public Path directory =
       Path.of(System.getProperty("benchmark.home", "."), "verification/benchmarks/target/cluster");
 
-  /**
-   * Returns the number of records per request for a client that does no batching itself: 64 KiB of
-   * records, or a single record when latency is measured.
-   */
-  public int recordsInRequest() {
-    return workload == Workload.LATENCY ? 1 : Math.max(1, REQUEST_BYTES / size);
-  }
-
   /** Returns how many records the read workload writes first, in all partitions together. */
   int backlogRecords() {
     return (int) Math.max(1, ((long) backlog << 20) / size);
@@ -190,25 +168,12 @@ public final class Plan {
     if (partitions == 0 && !workload.callsMachine()) {
       partitions = TOPIC_PARTITIONS;
     }
-    if (rate == 0 && workload == Workload.LATENCY) {
-      rate = LATENCY_RATE;
-    }
     onNodes |= workload == Workload.ORDERS;
     if (onNodes && workload != Workload.COMMANDS && workload != Workload.ORDERS) {
       throw new IllegalArgumentException("--on-nodes works only with commands and orders");
     }
-    if (!onNodes && (types > 1 || (rate > 0 && workload != Workload.LATENCY))) {
-      throw new IllegalArgumentException(
-          "--types and --rate need callers on the nodes, except for --rate with latency");
-    }
-    if (turns && workload == Workload.TRANSACTIONS) {
-      throw new IllegalArgumentException("--turns does not work with transactions");
-    }
-    if (restart && workload != Workload.READ) {
-      throw new IllegalArgumentException("--restart works only with the workload read");
-    }
-    if (flush == Flush.DEFAULTS && workload != Workload.TRANSACTIONS) {
-      throw new IllegalArgumentException("--flush defaults works only with transactions");
+    if (!onNodes && (types > 1 || rate > 0)) {
+      throw new IllegalArgumentException("--types and --rate need callers on the nodes");
     }
     if (workload.peers().contains("etcd") && flush != Flush.EACH_COMMIT) {
       throw new IllegalArgumentException("etcd always flushes: remove --flush");
@@ -248,7 +213,6 @@ public final class Plan {
         "--in-flight=" + inFlight,
         "--backlog=" + backlog,
         "--turns=" + turns,
-        "--on-nodes=" + onNodes,
-        "--restart=" + restart);
+        "--on-nodes=" + onNodes);
   }
 }

@@ -11,7 +11,7 @@ import java.util.Locale;
  * @param tuning the settings that differ from the defaults; empty if there are none
  */
 record Setup(
-    String workload,
+    Plan.Workload workload,
     int size,
     int partitions,
     int inFlight,
@@ -19,21 +19,18 @@ record Setup(
     int types,
     String flush,
     boolean onNodes,
-    int roundTripMs,
     String tuning) {
   static Setup of(Measurement run) {
-    String workload = run.text("workload");
-    boolean callsMachine = Plan.Workload.valueOf(workload.toUpperCase(Locale.ROOT)).callsMachine();
+    Plan.Workload workload = Plan.Workload.valueOf(run.text("workload").toUpperCase(Locale.ROOT));
     return new Setup(
         workload,
         (int) run.number("size"),
-        callsMachine ? 0 : (int) run.number("partitions"),
+        workload.callsMachine() ? 0 : (int) run.number("partitions"),
         (int) run.number("inFlight", 0),
         (int) run.number("rate"),
         (int) run.number("types"),
         run.text("flush"),
         run.text("callers").equals("nodes"),
-        (int) run.number("roundTripMs"),
         run.text("tuning"));
   }
 }

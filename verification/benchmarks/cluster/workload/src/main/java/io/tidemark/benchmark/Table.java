@@ -15,7 +15,6 @@ import java.util.stream.Stream;
  * those ran in the same round and thus under similar conditions.
  */
 public final class Table {
-  private static final String TIDEMARK = "tidemark";
   private static final String KAFKA = "kafka";
   private static final String CALLS =
       "| in flight | partitions | flush | contestant | runs | %s/s | p50, ms | p99, ms | µs of CPU a call"
@@ -41,17 +40,6 @@ public final class Table {
             "throughput",
             "| size | partitions | flush | contestant | runs | records/s | MB/s | µs of CPU a record"
                 + " | Tidemark to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|\n")
-        + part(
-            measurements,
-            "latency",
-            "| size | partitions | flush | contestant | runs | records/s asked | reached"
-                + " | p50, ms | p99, ms |"
-                + " p99.9, ms | max, ms | Tidemark's p99 to it |\n"
-                + "|--:|--:|---|---|--:|--:|--:|--:|--:|--:|--:|--:|\n")
-        + part(
-            measurements,
-            "transactions",
-            "| size | partitions | flush | contestant | runs | commits/s | p50, ms | p99, ms | Tidemark to it | its p99 to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|--:|\n")
         + part(
             measurements,
             "read",
@@ -89,8 +77,8 @@ public final class Table {
       String name,
       List<Measurement> runs,
       Map<String, List<Measurement>> contestants) {
-    List<Measurement> tidemark = contestants.get(TIDEMARK);
-    if (Plan.Workload.valueOf(setup.workload().toUpperCase(Locale.ROOT)).callsMachine()) {
+    List<Measurement> tidemark = contestants.get(Contestant.TIDEMARK);
+    if (setup.workload().callsMachine()) {
       return String.format(
           Locale.ROOT,
           "| %,d | %d | %s | %s | %d | %s | %s | %s | %s | %s | %s | %s |%n",
@@ -116,30 +104,7 @@ public final class Table {
             setup.flush(),
             name,
             runs.size());
-    if (setup.workload().equals("latency")) {
-      return start
-          + String.format(
-              Locale.ROOT,
-              " | %,d | %s | %s | %s | %s | %s | %s |%n",
-              setup.rate(),
-              cell(runs, "recordsPerSecond"),
-              cell(runs, "p50Ms"),
-              cell(runs, "p99Ms"),
-              cell(runs, "p999Ms"),
-              cell(runs, "maxMs"),
-              ratio(tidemark, runs, "p99Ms"));
-    }
-    if (setup.workload().equals("transactions")) {
-      return start
-          + " | %s | %s | %s | %s | %s |%n"
-              .formatted(
-                  cell(runs, "recordsPerSecond"),
-                  cell(runs, "p50Ms"),
-                  cell(runs, "p99Ms"),
-                  ratio(tidemark, runs, "recordsPerSecond"),
-                  ratio(tidemark, runs, "p99Ms"));
-    }
-    if (setup.workload().equals("read")) {
+    if (setup.workload() == Plan.Workload.READ) {
       return start
           + " | %s | %s | %s | %s | %s |%n"
               .formatted(

@@ -115,13 +115,7 @@ final class EtcdPeer implements Peer {
   }
 
   @Override
-  public int recordsInRequest() {
-    return 1;
-  }
-
-  @Override
-  public void send(int partition, byte[] request, Consumer<Throwable> done) throws Exception {
-
+  public void send(int partition, Consumer<Throwable> done) {
     ByteSequence key = KEYS.get(nextKey);
     nextKey = (nextKey + 1) % KEYS.size();
     CompletableFuture<?> answer =

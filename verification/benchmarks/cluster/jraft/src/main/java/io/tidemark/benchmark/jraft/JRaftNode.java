@@ -4,17 +4,13 @@ import com.alipay.sofa.jraft.Node;
 import com.alipay.sofa.jraft.RaftGroupService;
 import com.alipay.sofa.jraft.conf.Configuration;
 import com.alipay.sofa.jraft.entity.PeerId;
-import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.NodeOptions;
 import com.alipay.sofa.jraft.rpc.RaftRpcServerFactory;
-import com.alipay.sofa.jraft.rpc.RpcContext;
-import com.alipay.sofa.jraft.rpc.RpcProcessor;
 import com.alipay.sofa.jraft.rpc.RpcServer;
 import com.alipay.sofa.jraft.rpc.impl.BoltRpcServer;
 import io.tidemark.bench.callers.RemoteCallers;
 import io.tidemark.benchmark.Nodes;
 import io.tidemark.benchmark.Plan;
-import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,16 +21,13 @@ import java.util.List;
  * The main class of one of the three SOFAJRaft servers with which Tidemark is compared. It hosts
  * one replica of every Raft group, and handles the benchmark client's requests.
  */
-public final class JRaftNode implements RpcProcessor<Append> {
+public final class JRaftNode {
   private static final int REQUESTS_BYTES = 64 << 20;
 
   /** With a shorter timeout, the leader steps down while cold JVMs saturate a small host. */
   private static final int ELECTION_MILLIS = 8_000;
 
   private static final int TIMER_MILLIS = 20;
-
-  private final List<Node> groups = new ArrayList<>();
-  private final List<Counter> counters = new ArrayList<>();
 
   private JRaftNode() {}
 
@@ -50,42 +43,35 @@ public final class JRaftNode implements RpcProcessor<Append> {
     Path directory = Path.of(args[2]);
     Plan plan = new Plan().parse(Arrays.copyOfRange(args, 4, args.length));
     PeerId self = PeerId.parsePeer(addresses.get(number));
-    JRaftNode node = new JRaftNode();
     // JRaft's own factory would listen on all addresses.
     RpcServer server =
         new BoltRpcServer(
             new com.alipay.remoting.rpc.RpcServer(self.getIp(), self.getPort(), true));
     RaftRpcServerFactory.addRaftRequestProcessors(server);
-    server.registerProcessor(node);
-    MachineService service = new MachineService(plan, node.groups);
+    List<Node> groups = new ArrayList<>();
+    MachineService service = new MachineService(plan, groups);
     server.registerProcessor(service);
     for (int group = 0; group < plan.partitions; group++) {
       Path storage = Files.createDirectories(directory.resolve("group-" + group));
       NodeOptions options = options(group, number, addresses, storage);
       options.getRaftOptions().setSync(plan.flush == Plan.Flush.EACH_COMMIT);
-      if (plan.workload.callsMachine()) {
-        options.setSnapshotUri(storage.resolve("snapshots").toString());
-      }
-      options.setFsm(plan.workload.callsMachine() ? service.addGroup() : node.addGroup());
-      node.groups.add(
+      options.setSnapshotUri(storage.resolve("snapshots").toString());
+      options.setFsm(service.addGroup());
+      groups.add(
           new RaftGroupService(name(group), self.copy(), options, server, true).start(false));
     }
     if (!server.init(null)) {
       throw new IllegalStateException("the server has not started on " + self);
     }
-    if (plan.workload.callsMachine()) {
-      var others =
-          new MachineClient(
-              plan, addresses.stream().map(it -> PeerId.parsePeer(it).getEndpoint()).toList());
-      RemoteCallers.serve(
-          Integer.parseInt(args[3]),
-          load -> new NodeCalls(number, plan.partitions, service, others));
-    }
-    while (plan.workload.callsMachine()) {
+    var others =
+        new MachineClient(
+            plan, addresses.stream().map(it -> PeerId.parsePeer(it).getEndpoint()).toList());
+    RemoteCallers.serve(
+        Integer.parseInt(args[3]), load -> new NodeCalls(number, plan.partitions, service, others));
+    while (true) {
       Thread.sleep(TIMER_MILLIS);
       service.fireTimers();
     }
-    Thread.currentThread().join();
   }
 
   static String name(int group) {
@@ -95,12 +81,6 @@ public final class JRaftNode implements RpcProcessor<Append> {
   /** Returns an election priority that makes each node the leader of a third of the groups. */
   static int priority(int group, int node) {
     return group % Nodes.COUNT == node ? 100 : 40;
-  }
-
-  private Counter addGroup() {
-    Counter counter = new Counter();
-    counters.add(counter);
-    return counter;
   }
 
   private static NodeOptions options(int group, int number, List<String> addresses, Path storage) {
@@ -123,30 +103,9 @@ public final class JRaftNode implements RpcProcessor<Append> {
     return options;
   }
 
-  @Override
-  public void handleRequest(RpcContext context, Append request) {
-    Node node = groups.get(request.group);
-    Counter counter = counters.get(request.group);
-    if (request.values.length == 0) {
-      context.sendResponse(new Answer(counter.bytes(), node.isLeader() ? null : "not the leader"));
-      return;
-    }
-    node.apply(
-        new Task(
-            ByteBuffer.wrap(request.values),
-            status ->
-                context.sendResponse(
-                    new Answer(counter.bytes(), status.isOk() ? null : status.toString()))));
-  }
-
-  @Override
-  public String interest() {
-    return Append.class.getName();
-  }
-
   /**
    * Enlarges the write buffer of JRaft's connections. By default, a connection rejects writes while
-   * 64 KiB are buffered, which a single benchmark request already reaches.
+   * 64 KiB are buffered, which a request with many commands or queries can exceed.
    */
   static void takeWholeRequests() {
     System.setProperty("bolt.netty.buffer.high.watermark", String.valueOf(REQUESTS_BYTES));

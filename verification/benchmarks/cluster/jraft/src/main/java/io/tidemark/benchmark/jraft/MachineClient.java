@@ -13,6 +13,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
@@ -43,14 +44,36 @@ final class MachineClient implements Peer {
     client.init(new CliOptions());
   }
 
-  @Override
-  public int recordsInRequest() {
-    return 1;
+  /** Starts the three servers, and returns a client when every Raft group has a leader. */
+  static MachineClient start(Plan plan, Nodes nodes) throws Exception {
+    List<Integer> ports = Nodes.freePorts(Nodes.COUNT);
+    String addresses =
+        ports.stream().map(port -> "127.0.0.1:" + port).collect(Collectors.joining(","));
+    for (int node = 0; node < Nodes.COUNT; node++) {
+      List<String> arguments =
+          new ArrayList<>(
+              List.of(
+                  Integer.toString(node),
+                  addresses,
+                  nodes.directory(node).toString(),
+                  Integer.toString(nodes.callers.port()),
+                  "--batched=" + plan.batched));
+      arguments.addAll(plan.arguments(plan.partitions));
+      nodes.start(node, JRaftNode.class, arguments);
+    }
+    List<Endpoint> endpoints = ports.stream().map(port -> new Endpoint("127.0.0.1", port)).toList();
+    MachineClient peer = new MachineClient(plan, endpoints);
+    try {
+      nodes.await("the groups' leaders", () -> peer.stored() == 0);
+      return peer;
+    } catch (Exception e) {
+      peer.close();
+      throw e;
+    }
   }
 
   @Override
-  public void send(int partition, byte[] request, Consumer<Throwable> done) throws Exception {
-
+  public void send(int partition, Consumer<Throwable> done) {
     call(partition, Calls.number((int) (sent++ / groups.size() % Plan.KEYS)), done);
   }
 

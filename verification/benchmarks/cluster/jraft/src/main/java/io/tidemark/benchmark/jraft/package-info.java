@@ -1,11 +1,10 @@
 /**
- * Connects the Raft library SOFAJRaft to {@code verification/benchmarks/run cluster}, which compares it with
- * Tidemark. Because JRaft is only a library, this package contains the server ({@code JRaftNode})
- * and the clients that an application would have to write. One Raft group takes the place of each
- * Tidemark partition.
+ * Connects the Raft library SOFAJRaft to {@code verification/benchmarks/run cluster}, which
+ * compares it with Tidemark. Because JRaft is only a library, this package contains the server
+ * ({@code JRaftNode}) and the client that an application would have to write. One Raft group takes
+ * the place of each Tidemark partition.
  *
- * <p>For the comparison with topics, {@code JRaftPeer} appends plain bytes. For the comparison with
- * state machines, {@code MachineClient} sends commands and queries to {@code MachineService}. The
- * load generator and the measurements are in the Maven module {@code workload}.
+ * <p>{@code MachineClient} sends commands and queries to {@code MachineService}. The load generator
+ * and the measurements are in the Maven module {@code workload}.
  */
 package io.tidemark.benchmark.jraft;

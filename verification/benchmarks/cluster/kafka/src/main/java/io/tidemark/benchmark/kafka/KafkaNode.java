@@ -17,9 +17,7 @@ public final class KafkaNode {
     Nodes.endWithParent();
     int failed =
         StorageTool.execute(
-            new String[] {
-              "format", "--ignore-formatted", "--cluster-id", args[1], "--config", args[0]
-            },
+            new String[] {"format", "--cluster-id", args[1], "--config", args[0]},
             new PrintStream(System.out, true));
     if (failed != 0) {
       System.exit(failed);

@@ -6,15 +6,13 @@ import io.tidemark.benchmark.Plan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.Function;
-import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.Admin;
@@ -23,7 +21,6 @@ import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
-import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.Uuid;
@@ -39,6 +36,7 @@ final class KafkaPeer implements Peer {
   private final String servers;
   private final Admin admin;
   private final KafkaProducer<byte[], byte[]> producer;
+  private final byte[] value;
   private int topics;
   private volatile String topic;
 
@@ -54,15 +52,12 @@ final class KafkaPeer implements Peer {
                 5000,
                 "request.timeout.ms",
                 5000));
-    Map<String, Object> settings = settings(plan, servers);
-    if (plan.workload == Plan.Workload.TRANSACTIONS) {
-      settings.put("transactional.id", "bench");
-    }
-    producer = new KafkaProducer<>(settings, serializer(), serializer());
-  }
-
-  private static ByteArraySerializer serializer() {
-    return new ByteArraySerializer();
+    producer =
+        new KafkaProducer<>(
+            settings(plan, servers), new ByteArraySerializer(), new ByteArraySerializer());
+    // The value cannot be compressed, and is the same in every run.
+    value = new byte[plan.size];
+    new Random(plan.size).nextBytes(value);
   }
 
   static KafkaPeer start(Plan plan, Nodes nodes) throws Exception {
@@ -70,18 +65,11 @@ final class KafkaPeer implements Peer {
     String cluster = Uuid.randomUuid().toString();
     for (int node = 0; node < Nodes.COUNT; node++) {
       Path properties = properties(node, ports, nodes.directory(node));
-      if (plan.workload == Plan.Workload.TRANSACTIONS && plan.flush == Plan.Flush.EACH_COMMIT) {
-        // A broker-wide setting, so that the transaction coordinator's log is flushed too.
-        Files.writeString(properties, "log.flush.interval.messages=1\n", StandardOpenOption.APPEND);
-      }
       nodes.start(node, KafkaNode.class, List.of(properties.toString(), cluster));
     }
     KafkaPeer peer = new KafkaPeer(plan, addresses(ports.subList(0, Nodes.COUNT), node -> ""));
     try {
       peer.createTopic(nodes);
-      if (plan.workload == Plan.Workload.TRANSACTIONS) {
-        peer.producer.initTransactions();
-      }
       return peer;
     } catch (Exception e) {
       peer.close();
@@ -127,7 +115,7 @@ final class KafkaPeer implements Peer {
     topic = "records-" + ++topics;
     NewTopic next = new NewTopic(topic, plan.partitions, (short) Nodes.COUNT).configs(settings);
     admin.createTopics(List.of(next)).all().get();
-    nodes.await("all replicas in sync", () -> all(KafkaPeer::isInSync));
+    nodes.await("all replicas in sync", this::areAllReplicasInSync);
   }
 
   @Override
@@ -136,57 +124,29 @@ final class KafkaPeer implements Peer {
     createTopic(nodes);
   }
 
-  @Override
-  public void awaitRestart(Nodes nodes) throws Exception {
-    nodes.await("three brokers", () -> admin.describeCluster().nodes().get().size() == Nodes.COUNT);
-    nodes.await(
-        "the preferred leaders",
-        () -> {
-          admin.electLeaders(ElectionType.PREFERRED, Set.copyOf(partitions())).partitions().get();
-          return all(it -> isInSync(it) && it.leader().id() == it.replicas().get(0).id());
-        });
-  }
-
   private static boolean isInSync(TopicPartitionInfo partition) {
     return partition.leader() != null && partition.isr().size() == Nodes.COUNT;
   }
 
-  private boolean all(Predicate<TopicPartitionInfo> condition) throws Exception {
+  private boolean areAllReplicasInSync() throws Exception {
     List<TopicPartitionInfo> found =
         admin.describeTopics(List.of(topic)).topicNameValues().get(topic).get().partitions();
-    return found.stream().filter(condition).count() == plan.partitions;
+    return found.stream().filter(KafkaPeer::isInSync).count() == plan.partitions;
   }
 
   private static Map<String, Object> settings(Plan plan, String servers) {
     // By default, Kafka's producer is idempotent and uses acks=all.
     Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", servers));
-    if (plan.workload == Plan.Workload.LATENCY) {
-      settings.put("linger.ms", 0);
-    }
     if (plan.batch > 0) {
       settings.put("batch.size", plan.batch);
     }
     return settings;
   }
 
-  /** Returns 1, because Kafka's producer batches records itself. */
   @Override
-  public int recordsInRequest() {
-    return 1;
-  }
-
-  @Override
-  public void send(int partition, byte[] request, Consumer<Throwable> done) {
-    if (plan.workload == Plan.Workload.TRANSACTIONS) {
-      producer.beginTransaction();
-      partitions()
-          .forEach(it -> producer.send(new ProducerRecord<>(topic, it.partition(), null, request)));
-      producer.commitTransaction();
-      done.accept(null);
-      return;
-    }
+  public void send(int partition, Consumer<Throwable> done) {
     producer.send(
-        new ProducerRecord<>(topic, partition, null, request),
+        new ProducerRecord<>(topic, partition, null, value),
         (metadata, failure) -> done.accept(failure));
   }
 
