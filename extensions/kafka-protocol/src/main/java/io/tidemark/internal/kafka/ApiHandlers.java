@@ -41,20 +41,16 @@ final class ApiHandlers {
   }
 
   /** Registers a handler that responds through a callback. */
-  <T extends AbstractRequest> void register(
-      ApiKeys api, Class<T> requestType, Handler<T, Caller> handler) {
-    registerWithClientId(
-        api,
-        requestType,
-        (request, client, respond) -> handler.handle(request, client.caller(), respond));
+  <T extends AbstractRequest> void register(ApiKeys api, Handler<T, Caller> handler) {
+    this.<T>registerWithClientId(
+        api, (request, client, respond) -> handler.handle(request, client.caller(), respond));
   }
 
   /** Registers a handler that needs the sender's {@code client.id} as well as its user and host. */
+  @SuppressWarnings("unchecked") // Kafka parses all requests of one API into the same class.
   <T extends AbstractRequest> void registerWithClientId(
-      ApiKeys api, Class<T> requestType, Handler<T, KafkaClientIdentity> handler) {
-    byApi.put(
-        api,
-        (request, client, respond) -> handler.handle(requestType.cast(request), client, respond));
+      ApiKeys api, Handler<T, KafkaClientIdentity> handler) {
+    byApi.put(api, (request, client, respond) -> handler.handle((T) request, client, respond));
   }
 
   /**
@@ -62,12 +58,9 @@ final class ApiHandlers {
    * future fails, the client receives an error response.
    */
   <T extends AbstractRequest> void registerAsync(
-      ApiKeys api,
-      Class<T> requestType,
-      BiFunction<T, Caller, CompletableFuture<AbstractResponse>> handler) {
-    register(
+      ApiKeys api, BiFunction<T, Caller, CompletableFuture<AbstractResponse>> handler) {
+    this.<T>register(
         api,
-        requestType,
         (request, caller, respond) ->
             handler
                 .apply(request, caller)

@@ -43,36 +43,12 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
-import org.apache.kafka.common.requests.AddOffsetsToTxnRequest;
-import org.apache.kafka.common.requests.AddPartitionsToTxnRequest;
 import org.apache.kafka.common.requests.ApiVersionsRequest;
 import org.apache.kafka.common.requests.ApiVersionsResponse;
-import org.apache.kafka.common.requests.ConsumerGroupHeartbeatRequest;
-import org.apache.kafka.common.requests.CreateAclsRequest;
-import org.apache.kafka.common.requests.DeleteAclsRequest;
-import org.apache.kafka.common.requests.DescribeAclsRequest;
-import org.apache.kafka.common.requests.DescribeProducersRequest;
-import org.apache.kafka.common.requests.DescribeTransactionsRequest;
-import org.apache.kafka.common.requests.EndTxnRequest;
-import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.FetchResponse;
-import org.apache.kafka.common.requests.FindCoordinatorRequest;
-import org.apache.kafka.common.requests.HeartbeatRequest;
-import org.apache.kafka.common.requests.InitProducerIdRequest;
-import org.apache.kafka.common.requests.JoinGroupRequest;
-import org.apache.kafka.common.requests.LeaveGroupRequest;
-import org.apache.kafka.common.requests.ListOffsetsRequest;
-import org.apache.kafka.common.requests.ListTransactionsRequest;
-import org.apache.kafka.common.requests.MetadataRequest;
-import org.apache.kafka.common.requests.OffsetCommitRequest;
-import org.apache.kafka.common.requests.OffsetFetchRequest;
-import org.apache.kafka.common.requests.OffsetsForLeaderEpochRequest;
 import org.apache.kafka.common.requests.ProduceRequest;
 import org.apache.kafka.common.requests.RequestContext;
 import org.apache.kafka.common.requests.RequestHeader;
-import org.apache.kafka.common.requests.SyncGroupRequest;
-import org.apache.kafka.common.requests.TxnOffsetCommitRequest;
-import org.apache.kafka.common.requests.WriteTxnMarkersRequest;
 import org.apache.kafka.common.security.auth.SecurityProtocol;
 
 /**
@@ -114,41 +90,31 @@ final class RequestRouter {
     this.pendingLeaderships = new PendingLeaderships(brokerId, broker);
     this.handlers = new ApiHandlers(broker);
     this.produceRequests = new ProduceRequests(broker);
-    handlers.register(ApiKeys.API_VERSIONS, ApiVersionsRequest.class, this::handleApiVersions);
+    handlers.register(ApiKeys.API_VERSIONS, this::handleApiVersions);
     handlers.register(
         ApiKeys.METADATA,
-        MetadataRequest.class,
         new MetadataRequests(brokerId, broker, settings.newTopics())::handleMetadata);
-    handlers.register(ApiKeys.PRODUCE, ProduceRequest.class, produceRequests::handleProduce);
+    handlers.register(ApiKeys.PRODUCE, produceRequests::handleProduce);
+    handlers.register(ApiKeys.FETCH, new FetchRequests(broker, clientMemory)::handleFetch);
+    handlers.register(ApiKeys.LIST_OFFSETS, new ListOffsetsRequests(broker)::handleListOffsets);
     handlers.register(
-        ApiKeys.FETCH, FetchRequest.class, new FetchRequests(broker, clientMemory)::handleFetch);
-    handlers.register(
-        ApiKeys.LIST_OFFSETS,
-        ListOffsetsRequest.class,
-        new ListOffsetsRequests(broker)::handleListOffsets);
-    handlers.register(
-        ApiKeys.INIT_PRODUCER_ID,
-        InitProducerIdRequest.class,
-        new InitProducerIdRequests(broker)::handleInitProducerId);
+        ApiKeys.INIT_PRODUCER_ID, new InitProducerIdRequests(broker)::handleInitProducerId);
     handlers.register(
         ApiKeys.OFFSET_FOR_LEADER_EPOCH,
-        OffsetsForLeaderEpochRequest.class,
         new OffsetsForLeaderEpochRequests(broker)::handleOffsetForLeaderEpoch);
     registerGroupApis(brokerId, broker);
     registerTransactionApis(brokerId, broker);
     AclRequests acls = new AclRequests(broker);
-    handlers.register(ApiKeys.DESCRIBE_ACLS, DescribeAclsRequest.class, acls::handleDescribeAcls);
-    handlers.register(ApiKeys.CREATE_ACLS, CreateAclsRequest.class, acls::handleCreateAcls);
-    handlers.register(ApiKeys.DELETE_ACLS, DeleteAclsRequest.class, acls::handleDeleteAcls);
+    handlers.registerAsync(ApiKeys.DESCRIBE_ACLS, acls::handleDescribeAcls);
+    handlers.registerAsync(ApiKeys.CREATE_ACLS, acls::handleCreateAcls);
+    handlers.registerAsync(ApiKeys.DELETE_ACLS, acls::handleDeleteAcls);
     AdminApis.registerTopicApis(handlers, brokerId, broker, settings);
     AdminApis.registerClusterApis(handlers, brokerId, broker, settings);
     if (settings.security().usesSasl()) {
       // Kafka's channel handles these requests itself during authentication, so any that reach the
       // router are out of sequence.
-      handlers.register(
-          ApiKeys.SASL_HANDSHAKE, AbstractRequest.class, RequestRouter::rejectSaslRequest);
-      handlers.register(
-          ApiKeys.SASL_AUTHENTICATE, AbstractRequest.class, RequestRouter::rejectSaslRequest);
+      handlers.register(ApiKeys.SASL_HANDSHAKE, RequestRouter::rejectSaslRequest);
+      handlers.register(ApiKeys.SASL_AUTHENTICATE, RequestRouter::rejectSaslRequest);
     }
     handlers.supportedApis().forEach(api -> supportedVersions.add(supportedVersionsOf(api)));
   }
@@ -162,54 +128,32 @@ final class RequestRouter {
     ClassicMembershipRequests memberships = new ClassicMembershipRequests(broker);
     GroupOffsetRequests offsets = new GroupOffsetRequests(broker);
     handlers.register(
-        ApiKeys.FIND_COORDINATOR,
-        FindCoordinatorRequest.class,
-        new FindCoordinatorRequests(broker)::handleFindCoordinator);
-    handlers.registerWithClientId(
-        ApiKeys.JOIN_GROUP, JoinGroupRequest.class, memberships::handleJoinGroup);
-    handlers.register(ApiKeys.SYNC_GROUP, SyncGroupRequest.class, memberships::handleSyncGroup);
-    handlers.register(ApiKeys.HEARTBEAT, HeartbeatRequest.class, memberships::handleHeartbeat);
-    handlers.registerAsync(
-        ApiKeys.LEAVE_GROUP, LeaveGroupRequest.class, memberships::handleLeaveGroup);
+        ApiKeys.FIND_COORDINATOR, new FindCoordinatorRequests(broker)::handleFindCoordinator);
+    handlers.registerWithClientId(ApiKeys.JOIN_GROUP, memberships::handleJoinGroup);
+    handlers.register(ApiKeys.SYNC_GROUP, memberships::handleSyncGroup);
+    handlers.register(ApiKeys.HEARTBEAT, memberships::handleHeartbeat);
+    handlers.registerAsync(ApiKeys.LEAVE_GROUP, memberships::handleLeaveGroup);
     handlers.registerWithClientId(
         ApiKeys.CONSUMER_GROUP_HEARTBEAT,
-        ConsumerGroupHeartbeatRequest.class,
         new ConsumerHeartbeatRequests(broker)::handleConsumerGroupHeartbeat);
-    handlers.register(
-        ApiKeys.OFFSET_COMMIT, OffsetCommitRequest.class, offsets::handleOffsetCommit);
-    handlers.register(ApiKeys.OFFSET_FETCH, OffsetFetchRequest.class, offsets::handleOffsetFetch);
+    handlers.register(ApiKeys.OFFSET_COMMIT, offsets::handleOffsetCommit);
+    handlers.register(ApiKeys.OFFSET_FETCH, offsets::handleOffsetFetch);
     AdminApis.registerGroupApis(handlers, brokerId, broker);
     handlers.register(
-        ApiKeys.TXN_OFFSET_COMMIT,
-        TxnOffsetCommitRequest.class,
-        new TxnOffsetCommitRequests(broker)::handleTxnOffsetCommit);
+        ApiKeys.TXN_OFFSET_COMMIT, new TxnOffsetCommitRequests(broker)::handleTxnOffsetCommit);
   }
 
   private void registerTransactionApis(int brokerId, BrokerApi broker) {
     var transactions = new TransactionRequests(broker);
     var listings = new TransactionListingRequests(brokerId, broker);
     var hanging = new HangingTransactionRequests(broker);
-    handlers.register(
-        ApiKeys.ADD_PARTITIONS_TO_TXN,
-        AddPartitionsToTxnRequest.class,
-        transactions::handleAddPartitionsToTxn);
-    handlers.register(
-        ApiKeys.ADD_OFFSETS_TO_TXN,
-        AddOffsetsToTxnRequest.class,
-        transactions::handleAddOffsetsToTxn);
-    handlers.register(ApiKeys.END_TXN, EndTxnRequest.class, transactions::handleEndTxn);
-    handlers.register(
-        ApiKeys.LIST_TRANSACTIONS, ListTransactionsRequest.class, listings::handleListTransactions);
-    handlers.register(
-        ApiKeys.DESCRIBE_TRANSACTIONS,
-        DescribeTransactionsRequest.class,
-        listings::handleDescribeTransactions);
-    handlers.register(
-        ApiKeys.DESCRIBE_PRODUCERS,
-        DescribeProducersRequest.class,
-        hanging::handleDescribeProducers);
-    handlers.register(
-        ApiKeys.WRITE_TXN_MARKERS, WriteTxnMarkersRequest.class, hanging::handleWriteTxnMarkers);
+    handlers.register(ApiKeys.ADD_PARTITIONS_TO_TXN, transactions::handleAddPartitionsToTxn);
+    handlers.register(ApiKeys.ADD_OFFSETS_TO_TXN, transactions::handleAddOffsetsToTxn);
+    handlers.register(ApiKeys.END_TXN, transactions::handleEndTxn);
+    handlers.register(ApiKeys.LIST_TRANSACTIONS, listings::handleListTransactions);
+    handlers.register(ApiKeys.DESCRIBE_TRANSACTIONS, listings::handleDescribeTransactions);
+    handlers.register(ApiKeys.DESCRIBE_PRODUCERS, hanging::handleDescribeProducers);
+    handlers.register(ApiKeys.WRITE_TXN_MARKERS, hanging::handleWriteTxnMarkers);
   }
 
   private static ApiVersion supportedVersionsOf(ApiKeys api) {

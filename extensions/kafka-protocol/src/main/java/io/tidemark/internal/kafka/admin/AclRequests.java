@@ -14,8 +14,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
-import java.util.function.Consumer;
 import java.util.function.Function;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
@@ -28,7 +26,6 @@ import org.apache.kafka.common.message.DeleteAclsResponseData;
 import org.apache.kafka.common.message.DeleteAclsResponseData.DeleteAclsFilterResult;
 import org.apache.kafka.common.message.DescribeAclsResponseData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.CreateAclsRequest;
@@ -55,51 +52,41 @@ public final class AclRequests {
     this.broker = broker;
   }
 
-  public void handleDescribeAcls(
-      DescribeAclsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
-    respondWhenComplete(
-        request,
-        respond,
-        listAcls(caller, new ArrayList<>())
-            .thenApply(
-                allAcls -> {
-                  List<AclBinding> bindings = matchingBindings(request.filter(), allAcls);
-                  return new DescribeAclsResponse(
-                      new DescribeAclsResponseData()
-                          .setResources(DescribeAclsResponse.aclsResources(bindings)),
-                      request.version());
-                }));
+  public CompletableFuture<AbstractResponse> handleDescribeAcls(
+      DescribeAclsRequest request, Caller caller) {
+    return listAcls(caller, new ArrayList<>())
+        .thenApply(
+            allAcls -> {
+              List<AclBinding> bindings = matchingBindings(request.filter(), allAcls);
+              return new DescribeAclsResponse(
+                  new DescribeAclsResponseData()
+                      .setResources(DescribeAclsResponse.aclsResources(bindings)),
+                  request.version());
+            });
   }
 
-  public void handleCreateAcls(
-      CreateAclsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+  public CompletableFuture<AbstractResponse> handleCreateAcls(
+      CreateAclsRequest request, Caller caller) {
     CreateAclsResponseData response = new CreateAclsResponseData();
     request.aclCreations().forEach(it -> response.results().add(new AclCreationResult()));
-    respondWhenComplete(
-        request,
-        respond,
-        CompletableFuture.completedFuture(request.aclCreations())
-            .thenApply(
-                creations ->
-                    creations.stream()
-                        .map(CreateAclsRequest::aclBinding)
-                        .map(AclRequests::aclOf)
-                        .toList())
-            .thenCompose(
-                acls -> alterInBatches(caller, acls, batch -> new AlterAcls(batch, List.of())))
-            .thenApply(done -> new CreateAclsResponse(response)));
+    return CompletableFuture.completedFuture(request.aclCreations())
+        .thenApply(
+            creations ->
+                creations.stream()
+                    .map(CreateAclsRequest::aclBinding)
+                    .map(AclRequests::aclOf)
+                    .toList())
+        .thenCompose(acls -> alterInBatches(caller, acls, batch -> new AlterAcls(batch, List.of())))
+        .thenApply(done -> new CreateAclsResponse(response));
   }
 
-  public void handleDeleteAcls(
-      DeleteAclsRequest request, Caller caller, Consumer<AbstractResponse> respond) {
-    respondWhenComplete(
-        request,
-        respond,
-        listAcls(caller, new ArrayList<>())
-            .thenCompose(allAcls -> deleteMatchingAcls(request, caller, allAcls)));
+  public CompletableFuture<AbstractResponse> handleDeleteAcls(
+      DeleteAclsRequest request, Caller caller) {
+    return listAcls(caller, new ArrayList<>())
+        .thenCompose(allAcls -> deleteMatchingAcls(request, caller, allAcls));
   }
 
-  private CompletionStage<AbstractResponse> deleteMatchingAcls(
+  private CompletableFuture<AbstractResponse> deleteMatchingAcls(
       DeleteAclsRequest request, Caller caller, List<Acl> allAcls) {
     if ((long) request.filters().size() * allAcls.size() > MAX_COMPARISONS) {
       throw Errors.INVALID_REQUEST.exception(
@@ -128,7 +115,7 @@ public final class AclRequests {
   /**
    * Fetches the remaining pages of ACLs from the controller, and appends them to {@code collected}.
    */
-  private CompletionStage<List<Acl>> listAcls(Caller caller, List<Acl> collected) {
+  private CompletableFuture<List<Acl>> listAcls(Caller caller, List<Acl> collected) {
     Acl last = collected.isEmpty() ? null : collected.get(collected.size() - 1);
     return sendToController(caller, new ControllerRequest.ListAcls(last))
         .thenApply(response -> ((ControllerResponse.AclsListed) response).acls())
@@ -146,10 +133,10 @@ public final class AclRequests {
    * Sends ACL changes to the controller in batches that fit into one message, and stops at the
    * first failure.
    */
-  private CompletionStage<ControllerResponse> alterInBatches(
+  private CompletableFuture<ControllerResponse> alterInBatches(
       Caller caller, List<Acl> acls, Function<List<Acl>, AlterAcls> toRequest) {
     int count = Math.min(acls.size(), Acl.MAX_PER_MESSAGE);
-    CompletionStage<ControllerResponse> firstBatch =
+    CompletableFuture<ControllerResponse> firstBatch =
         sendToController(caller, toRequest.apply(acls.subList(0, count)));
     if (count == acls.size()) {
       return firstBatch;
@@ -159,10 +146,10 @@ public final class AclRequests {
   }
 
   /**
-   * Sends a request to the active controller. An error response fails the stage with the
+   * Sends a request to the active controller. An error response fails the future with the
    * corresponding Kafka exception.
    */
-  private CompletionStage<ControllerResponse> sendToController(
+  private CompletableFuture<ControllerResponse> sendToController(
       Caller caller, ControllerRequest request) {
     CompletableFuture<ControllerResponse> result = new CompletableFuture<>();
     broker.sendToController(
@@ -177,13 +164,6 @@ public final class AclRequests {
           }
         });
     return result;
-  }
-
-  private static void respondWhenComplete(
-      AbstractRequest request,
-      Consumer<AbstractResponse> respond,
-      CompletionStage<AbstractResponse> response) {
-    response.exceptionally(request::getErrorResponse).thenAccept(respond);
   }
 
   private static AclBinding bindingOf(Acl acl) {
