@@ -47,52 +47,40 @@ record PendingLeaderships(int brokerId, BrokerApi broker) {
     Deque<LongPredicate> waitConditions = new ArrayDeque<>(0);
     if (request instanceof ProduceRequest produce) {
       for (var topic : produce.data().topicData()) {
-        topic
-            .partitionData()
-            .forEach(
-                it ->
-                    addIfNotReady(
-                        topic.name(),
-                        topic.topicId(),
-                        it.index(),
-                        MAX_METADATA_WAIT_NANOS,
-                        waitConditions));
+        for (var partition : topic.partitionData()) {
+          addIfNotReady(
+              topic.name(),
+              topic.topicId(),
+              partition.index(),
+              MAX_METADATA_WAIT_NANOS,
+              waitConditions);
+        }
       }
     } else if (request instanceof FetchRequest fetch) {
       for (var topic : fetch.data().topics()) {
-        topic
-            .partitions()
-            .forEach(
-                it ->
-                    addIfNotReady(
-                        topic.topic(), topic.topicId(), it.partition(), 0, waitConditions));
+        for (var partition : topic.partitions()) {
+          addIfNotReady(topic.topic(), topic.topicId(), partition.partition(), 0, waitConditions);
+        }
       }
     } else if (request instanceof ListOffsetsRequest list) {
       for (var topic : list.topics()) {
-        topic
-            .partitions()
-            .forEach(
-                it ->
-                    addIfNotReady(
-                        topic.name(), Uuid.ZERO_UUID, it.partitionIndex(), 0, waitConditions));
+        for (var partition : topic.partitions()) {
+          addIfNotReady(
+              topic.name(), Uuid.ZERO_UUID, partition.partitionIndex(), 0, waitConditions);
+        }
       }
     } else if (request instanceof OffsetsForLeaderEpochRequest epochs) {
       for (var topic : epochs.data().topics()) {
-        topic
-            .partitions()
-            .forEach(
-                it ->
-                    addIfNotReady(
-                        topic.topic(), Uuid.ZERO_UUID, it.partition(), 0, waitConditions));
+        for (var partition : topic.partitions()) {
+          addIfNotReady(topic.topic(), Uuid.ZERO_UUID, partition.partition(), 0, waitConditions);
+        }
       }
     } else if (request instanceof DeleteRecordsRequest delete) {
       for (var topic : delete.data().topics()) {
-        topic
-            .partitions()
-            .forEach(
-                it ->
-                    addIfNotReady(
-                        topic.name(), Uuid.ZERO_UUID, it.partitionIndex(), 0, waitConditions));
+        for (var partition : topic.partitions()) {
+          addIfNotReady(
+              topic.name(), Uuid.ZERO_UUID, partition.partitionIndex(), 0, waitConditions);
+        }
       }
     }
     return waitConditions;

@@ -63,18 +63,14 @@ final class RequestDeduplicator {
       deduplicateOffsetFetch(data);
     } else if (request instanceof OffsetForLeaderEpochRequestData data) {
       RequestDeduplicator deduplicator = new RequestDeduplicator();
-      data.topics()
-          .forEach(
-              topic ->
-                  deduplicator.removeSeenPartitions(
-                      topic.topic(), topic.partitions(), it -> it.partition()));
+      for (var topic : data.topics()) {
+        deduplicator.removeSeenPartitions(topic.topic(), topic.partitions(), it -> it.partition());
+      }
     } else if (request instanceof DescribeProducersRequestData data) {
       RequestDeduplicator deduplicator = new RequestDeduplicator();
-      data.topics()
-          .forEach(
-              topic ->
-                  deduplicator.removeSeenPartitions(
-                      topic.name(), topic.partitionIndexes(), it -> it));
+      for (var topic : data.topics()) {
+        deduplicator.removeSeenPartitions(topic.name(), topic.partitionIndexes(), it -> it);
+      }
     } else if (request instanceof DescribeTransactionsRequestData data) {
       keepFirst(data.transactionalIds(), it -> it);
     } else if (request instanceof DescribeConfigsRequestData data) {
@@ -91,11 +87,10 @@ final class RequestDeduplicator {
     } else if (request instanceof OffsetDeleteRequestData data) {
       limitRepeatedGroupId(data.groupId(), data.topics().size());
       RequestDeduplicator deduplicator = new RequestDeduplicator();
-      data.topics()
-          .forEach(
-              topic ->
-                  deduplicator.removeSeenPartitions(
-                      topic.name(), topic.partitions(), it -> it.partitionIndex()));
+      for (var topic : data.topics()) {
+        deduplicator.removeSeenPartitions(
+            topic.name(), topic.partitions(), it -> it.partitionIndex());
+      }
     }
   }
 
@@ -114,11 +109,9 @@ final class RequestDeduplicator {
   private static void deduplicateOffsetFetch(OffsetFetchRequestData data) {
     if (data.topics() != null) {
       RequestDeduplicator deduplicator = new RequestDeduplicator();
-      data.topics()
-          .forEach(
-              topic ->
-                  deduplicator.removeSeenPartitions(
-                      topic.name(), topic.partitionIndexes(), it -> it));
+      for (var topic : data.topics()) {
+        deduplicator.removeSeenPartitions(topic.name(), topic.partitionIndexes(), it -> it);
+      }
     }
     keepFirst(data.groups(), it -> it.groupId());
     for (var group : data.groups()) {

@@ -5,6 +5,7 @@ import io.tidemark.internal.kafka.common.ControllerGateway;
 import io.tidemark.internal.kafka.common.SequentialRequests;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ElectLeader;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -113,13 +114,9 @@ public final class PartitionAdminRequests {
 
   private Map<String, List<Integer>> allPartitions() {
     Map<String, List<Integer>> partitionsByTopic = new TreeMap<>();
-    broker
-        .image()
-        .topicsByName()
-        .forEach(
-            (name, topic) ->
-                partitionsByTopic.put(
-                    name, IntStream.range(0, topic.partitions()).boxed().toList()));
+    for (TopicImage topic : broker.image().topicsByName().values()) {
+      partitionsByTopic.put(topic.name(), IntStream.range(0, topic.partitions()).boxed().toList());
+    }
     return partitionsByTopic;
   }
 
@@ -131,10 +128,9 @@ public final class PartitionAdminRequests {
     if (request.data().topics() == null) {
       requestedPartitions.putAll(allPartitions());
     } else {
-      request
-          .data()
-          .topics()
-          .forEach(it -> requestedPartitions.put(it.name(), it.partitionIndexes()));
+      for (var topic : request.data().topics()) {
+        requestedPartitions.put(topic.name(), topic.partitionIndexes());
+      }
     }
     var response = new ListPartitionReassignmentsResponseData().setErrorMessage(null);
     requestedPartitions.forEach(

@@ -127,16 +127,13 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
     SequentialRequests steps = new SequentialRequests();
     for (var alteration : request.data().entries()) {
       var result = new AlterClientQuotasResponseData.EntryData();
-      alteration
-          .entity()
-          .forEach(
-              it ->
-                  result
-                      .entity()
-                      .add(
-                          new AlterClientQuotasResponseData.EntityData()
-                              .setEntityType(it.entityType())
-                              .setEntityName(it.entityName())));
+      for (var entity : alteration.entity()) {
+        var copy =
+            new AlterClientQuotasResponseData.EntityData()
+                .setEntityType(entity.entityType())
+                .setEntityName(entity.entityName());
+        result.entity().add(copy);
+      }
       steps.add(
           () -> alterQuota(alteration, request.data().validateOnly(), caller),
           error ->

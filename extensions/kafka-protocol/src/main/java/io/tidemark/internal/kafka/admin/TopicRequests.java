@@ -293,13 +293,10 @@ public final class TopicRequests {
     for (DeleteRecordsTopic topic : request.data().topics()) {
       var topicResponse = new DeleteRecordsTopicResult().setName(topic.name());
       response.topics().add(topicResponse);
-      topic
-          .partitions()
-          .forEach(
-              partition ->
-                  steps.add(
-                      () -> deleteRecords(topic.name(), partition, caller),
-                      topicResponse.partitions()::add));
+      for (DeleteRecordsPartition partition : topic.partitions()) {
+        steps.add(
+            () -> deleteRecords(topic.name(), partition, caller), topicResponse.partitions()::add);
+      }
     }
     return steps.runAll(() -> new DeleteRecordsResponse(response));
   }

@@ -1,11 +1,14 @@
 package io.tidemark.internal.kafka.common;
 
+import static java.util.stream.Collectors.groupingBy;
+import static java.util.stream.Collectors.mapping;
+import static java.util.stream.Collectors.toList;
+
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.text.HostAddresses;
-import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -73,15 +76,11 @@ public final class TopicResolver {
    * order.
    */
   public static Map<UUID, List<Integer>> partitionIndexesByTopic(List<PartitionId> partitions) {
-    Map<UUID, List<Integer>> indexesByTopic = new TreeMap<>();
-    partitions.stream()
+    return partitions.stream()
         .sorted(Comparator.comparingInt(PartitionId::partition))
-        .forEach(
-            it ->
-                indexesByTopic
-                    .computeIfAbsent(it.topicId(), id -> new ArrayList<>())
-                    .add(it.partition()));
-    return indexesByTopic;
+        .collect(
+            groupingBy(
+                PartitionId::topicId, TreeMap::new, mapping(PartitionId::partition, toList())));
   }
 
   public static Uuid kafkaUuidOf(TopicImage topic) {

@@ -135,13 +135,11 @@ public final class ProduceRequests {
         response,
         () -> {
           Set<Errors> errors = EnumSet.noneOf(Errors.class);
-          response
-              .responses()
-              .forEach(
-                  topic ->
-                      topic
-                          .partitionResponses()
-                          .forEach(partition -> errors.add(Errors.forCode(partition.errorCode()))));
+          for (var topic : response.responses()) {
+            for (var partition : topic.partitionResponses()) {
+              errors.add(Errors.forCode(partition.errorCode()));
+            }
+          }
           errors.remove(Errors.NONE);
           if (errors.isEmpty()) {
             exchange.completeWithoutResponse();

@@ -23,7 +23,6 @@ import java.util.Set;
 import java.util.concurrent.ForkJoinPool;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 import org.apache.kafka.clients.admin.TransactionState;
 import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.message.DescribeTransactionsResponseData;
@@ -177,12 +176,9 @@ public final class TransactionListingRequests {
   /** Returns the partitions of the internal transaction topic that this node leads. */
   private int[] ledPartitions() {
     MetadataImage image = broker.image();
-    TopicImage topic = image.topicsByName().get(TopicName.TRANSACTIONS);
-    if (topic == null) {
-      return new int[0];
-    }
-    return IntStream.range(0, topic.partitions())
-        .filter(it -> image.requirePartition(new PartitionId(topic.id(), it)).leader() == brokerId)
+    return image.partitionsOf(TopicName.TRANSACTIONS).stream()
+        .filter(it -> image.requirePartition(it).leader() == brokerId)
+        .mapToInt(PartitionId::partition)
         .toArray();
   }
 
