@@ -7,6 +7,7 @@ import akka.actor.typed.ExtensionId;
 import akka.persistence.query.Offset;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.extension.ExtensionIds;
 import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
@@ -26,13 +27,7 @@ public final class OffsetPoller implements Extension {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(20);
   private static final Duration READ_TIMEOUT = Duration.ofSeconds(30);
 
-  private static final ExtensionId<OffsetPoller> ID =
-      new ExtensionId<>() {
-        @Override
-        public OffsetPoller createExtension(ActorSystem<?> system) {
-          return new OffsetPoller(system);
-        }
-      };
+  private static final ExtensionId<OffsetPoller> ID = ExtensionIds.typed(OffsetPoller::new);
 
   private final ActorSystem<?> system;
 

@@ -9,6 +9,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.PartitionId;
@@ -52,13 +53,7 @@ public final class ClusterMonitor implements Extension {
 
   private static final Duration MIN_POLL_INTERVAL = Duration.ofMillis(300);
 
-  private static final ExtensionId<ClusterMonitor> ID =
-      new ExtensionId<>() {
-        @Override
-        public ClusterMonitor createExtension(ActorSystem<?> system) {
-          return new ClusterMonitor(system);
-        }
-      };
+  private static final ExtensionId<ClusterMonitor> ID = ExtensionIds.typed(ClusterMonitor::new);
 
   /**
    * The result of polling all nodes once: their reports, the lag of the consumer groups, and the
