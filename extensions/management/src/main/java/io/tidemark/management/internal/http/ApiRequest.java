@@ -6,10 +6,14 @@ import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.RequiredPermission;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ReservedResources;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 
 /**
  * A request to the dashboard's HTTP API, with the caller's identity and the query parameters. Its
@@ -30,6 +34,16 @@ record ApiRequest(Node node, Caller caller, Map<String, String> parameters) {
           "'%s' is not authorized for: %s; %s"
               .formatted(caller.user(), permission, ReservedResources.adviceFor(permission)));
     }
+  }
+
+  /**
+   * Checks the caller's ACLs, and sends a request to the active controller in the caller's name.
+   */
+  CompletionStage<ControllerResponse> sendToController(ControllerRequest request) {
+    requirePermission(request.requiredPermission());
+    CompletableFuture<ControllerResponse> response = new CompletableFuture<>();
+    node.broker().sendToController(caller, request, response::complete);
+    return response;
   }
 
   /** Returns whether the query parameter is present and not empty. */

@@ -9,7 +9,6 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import java.util.List;
 import java.util.UUID;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -96,13 +95,9 @@ final class BackupRoutes {
     UUID taskId = request.hasParameter("task") ? uuidParameter(request, "task") : UUID.randomUUID();
     ControllerRequest controllerRequest =
         new ControllerRequest.RunBackupTask(taskId, task, parseCursor(request));
-    request.requirePermission(controllerRequest.requiredPermission());
-    CompletableFuture<ControllerResponse> response = new CompletableFuture<>();
-    request
-        .node()
-        .broker()
-        .sendToController(request.caller(), controllerRequest, response::complete);
-    return response.thenApply(it -> toTaskResponse(taskId, request.parameter("after"), it));
+    return request
+        .sendToController(controllerRequest)
+        .thenApply(it -> toTaskResponse(taskId, request.parameter("after"), it));
   }
 
   /**

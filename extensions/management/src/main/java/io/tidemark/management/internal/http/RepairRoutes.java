@@ -81,19 +81,15 @@ final class RepairRoutes {
    */
   private static CompletionStage<ControllerResponse> sendToController(
       ApiRequest apiRequest, ControllerRequest request) {
-    apiRequest.requirePermission(request.requiredPermission());
-    CompletableFuture<ControllerResponse> pendingResponse = new CompletableFuture<>();
-    apiRequest
-        .node()
-        .broker()
-        .sendToController(apiRequest.caller(), request, pendingResponse::complete);
-    return pendingResponse.thenApply(
-        response -> {
-          if (response instanceof ControllerResponse.Failed failed) {
-            throw new HttpException(StatusCodes.CONFLICT, failed.message());
-          }
-          return response;
-        });
+    return apiRequest
+        .sendToController(request)
+        .thenApply(
+            response -> {
+              if (response instanceof ControllerResponse.Failed failed) {
+                throw new HttpException(StatusCodes.CONFLICT, failed.message());
+              }
+              return response;
+            });
   }
 
   /**

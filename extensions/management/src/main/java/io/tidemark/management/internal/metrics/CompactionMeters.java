@@ -5,7 +5,6 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.partition.compaction.CompactionStatus;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
-import io.tidemark.management.internal.status.NodeReport;
 import java.util.List;
 
 /**
@@ -28,13 +27,11 @@ public final class CompactionMeters {
   }
 
   public void update(ClusterMonitor.Snapshot snapshot) {
-    NodeReport ownReport = snapshot.view().peer(snapshot.view().self()).report();
-    if (ownReport != null) {
-      List<CompactionStatus> statuses =
-          ownReport.broker().replicas().stream().map(ReplicaStatus::compaction).toList();
-      failedReplicas = statuses.stream().filter(it -> it.failure() != null).count();
-      overdueSeconds =
-          statuses.stream().mapToLong(CompactionStatus::overdueMs).max().orElse(0) / 1e3;
-    }
+    List<CompactionStatus> statuses =
+        snapshot.view().ownReport().broker().replicas().stream()
+            .map(ReplicaStatus::compaction)
+            .toList();
+    failedReplicas = statuses.stream().filter(it -> it.failure() != null).count();
+    overdueSeconds = statuses.stream().mapToLong(CompactionStatus::overdueMs).max().orElse(0) / 1e3;
   }
 }

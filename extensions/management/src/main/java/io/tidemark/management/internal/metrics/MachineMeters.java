@@ -94,10 +94,7 @@ public final class MachineMeters {
    * since the previous report, because a replica's counts restart at 0 when it reloads.
    */
   public synchronized void update(ClusterMonitor.Snapshot snapshot) {
-    NodeReport ownReport = snapshot.view().peer(snapshot.view().self()).report();
-    if (ownReport == null) {
-      return;
-    }
+    NodeReport ownReport = snapshot.view().ownReport();
     Map<PartitionId, MachinesStatus> previousStatuses = new HashMap<>();
     replicas.forEach(it -> previousStatuses.put(it.partition(), it.state()));
     replicas = ownReport.machines();
