@@ -2,9 +2,7 @@ package io.tidemark.internal.cli.admin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.protocol.controller.BackupCheck;
@@ -40,8 +38,6 @@ public final class BackupTaskClient {
    */
   private static final long RETRY_TIMEOUT_SECONDS = 120;
 
-  private final ObjectMapper mapper =
-      new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
   private final ProgressBar progress = ProgressBar.onStandardError();
   private final DashboardApiClient api;
   private boolean hasResponded;
@@ -88,14 +84,16 @@ public final class BackupTaskClient {
       while (true) {
         JsonNode response =
             sendWithRetries(method, endpoint + "?" + encodeQuery(requestParameters));
-        backups.addAll(List.of(mapper.treeToValue(response.get("backups"), Backup[].class)));
+        backups.addAll(
+            List.of(DashboardApiClient.convert(response.get("backups"), Backup[].class)));
         if (response.get("done").asBoolean()) {
           String step = response.get("progress").get("step").asText();
           if (response.path("warning").asBoolean()) {
             progress.endLine();
             EscapingPrinter.err().println(step);
           }
-          return new Result(backups, mapper.treeToValue(response.get("check"), BackupCheck.class));
+          return new Result(
+              backups, DashboardApiClient.convert(response.get("check"), BackupCheck.class));
         }
         showProgress(response.get("progress"));
         requestParameters.put("after", response.get("after").asText());
@@ -132,7 +130,7 @@ public final class BackupTaskClient {
     while (true) {
       IOException failure;
       try {
-        JsonNode response = DashboardApiClient.fetch(method, api.uri(pathAndQuery), mapper, "done");
+        JsonNode response = DashboardApiClient.fetch(method, api.uri(pathAndQuery), "done");
         hasResponded = true;
         return response;
       } catch (DashboardApiClient.UnavailableException e) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.admin;
 
+import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.management.internal.http.HeaderParameters;
@@ -63,6 +64,12 @@ final class DashboardApiClient {
     }
   }
 
+  /** Creates the mapper on first use, because every run of the command line constructs a client. */
+  private static final class Json {
+    static final ObjectMapper MAPPER =
+        new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
+  }
+
   String address() {
     return address;
   }
@@ -95,22 +102,17 @@ final class DashboardApiClient {
             + pathAndQuery);
   }
 
-  /**
-   * Sends a GET request, and returns the JSON response.
-   *
-   * @param requiredField a JSON field that every successful response contains
-   */
-  static JsonNode fetch(URI uri, ObjectMapper mapper, String requiredField) throws IOException {
-    return fetch("GET", uri, mapper, requiredField);
+  /** Converts a response, or a part of it, and ignores the fields that the class does not have. */
+  static <T> T convert(JsonNode json, Class<T> type) throws IOException {
+    return Json.MAPPER.treeToValue(json, type);
   }
 
   /**
    * Sends a request with the short timeout, and returns the JSON response, which must contain
    * {@code requiredField}.
    */
-  static JsonNode fetch(String method, URI uri, ObjectMapper mapper, String requiredField)
-      throws IOException {
-    return fetch(method, uri, mapper, requiredField, SHORT_TIMEOUT_MS);
+  static JsonNode fetch(String method, URI uri, String requiredField) throws IOException {
+    return fetch(method, uri, requiredField, SHORT_TIMEOUT_MS);
   }
 
   /**
@@ -121,8 +123,7 @@ final class DashboardApiClient {
    *     error
    * @throws IOException if the connection fails, or the response lacks {@code requiredField}
    */
-  private static JsonNode fetch(
-      String method, URI uri, ObjectMapper mapper, String requiredField, int timeoutMs)
+  private static JsonNode fetch(String method, URI uri, String requiredField, int timeoutMs)
       throws IOException {
     Map<String, String> headers = new HashMap<>();
     HttpURLConnection connection =
@@ -152,7 +153,7 @@ final class DashboardApiClient {
                     .formatted(PASSWORD_VARIABLE));
       }
       boolean isJson = body != null && "application/json".equals(connection.getContentType());
-      JsonNode response = isJson ? mapper.readTree(body) : mapper.createObjectNode();
+      JsonNode response = isJson ? Json.MAPPER.readTree(body) : Json.MAPPER.createObjectNode();
       if (!response.has(requiredField)) {
         String error =
             response.path("error").asText("an unknown answer with HTTP status " + statusCode);
@@ -180,7 +181,7 @@ final class DashboardApiClient {
    */
   JsonNode request(String method, String pathAndQuery, String requiredField) throws IOException {
     try {
-      return fetch(method, uri(pathAndQuery), new ObjectMapper(), requiredField, LONG_TIMEOUT_MS);
+      return fetch(method, uri(pathAndQuery), requiredField, LONG_TIMEOUT_MS);
     } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
       throw noResponseError(e);
     }

@@ -2,9 +2,7 @@ package io.tidemark.internal.cli.admin;
 
 import static io.tidemark.internal.cli.admin.DashboardApiClient.urlEncode;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.machines.internal.core.MachineTypeDescription;
 import io.tidemark.machines.internal.core.ParkedWorkPage;
@@ -268,16 +266,8 @@ public final class MachineCommand implements Callable<Integer> {
     if (json) {
       EscapingPrinter.out().println(value);
     } else {
-      textPrinter.accept(Json.MAPPER.treeToValue(value, valueClass));
+      textPrinter.accept(DashboardApiClient.convert(value, valueClass));
     }
-  }
-
-  /**
-   * Creates the mapper on first use, because every run of the command line constructs this command.
-   */
-  private static final class Json {
-    static final ObjectMapper MAPPER =
-        new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
   }
 
   /**

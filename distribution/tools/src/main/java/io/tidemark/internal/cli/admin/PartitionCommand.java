@@ -2,9 +2,7 @@ package io.tidemark.internal.cli.admin;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.cli.console.ReplicaLogDrawing;
 import io.tidemark.internal.text.EscapingPrinter;
 import io.tidemark.management.internal.status.ClusterHistoryEvent;
@@ -58,9 +56,7 @@ public final class PartitionCommand implements Callable<Integer> {
     if (json) {
       EscapingPrinter.out().println(response);
     } else {
-      ObjectMapper mapper =
-          new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
-      formatReport(mapper.treeToValue(response, PartitionReport.class))
+      formatReport(DashboardApiClient.convert(response, PartitionReport.class))
           .forEach(EscapingPrinter.out()::println);
     }
     return 0;

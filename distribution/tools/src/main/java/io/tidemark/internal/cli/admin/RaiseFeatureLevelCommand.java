@@ -1,7 +1,6 @@
 package io.tidemark.internal.cli.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.internal.text.EscapingPrinter;
 import java.io.IOException;
 import java.net.SocketException;
@@ -31,7 +30,7 @@ public final class RaiseFeatureLevelCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     JsonNode response;
     try {
-      response = DashboardApiClient.fetch("PUT", api.uri("level"), new ObjectMapper(), "level");
+      response = DashboardApiClient.fetch("PUT", api.uri("level"), "level");
     } catch (SocketException | SocketTimeoutException | UnknownHostException e) {
       throw api.noResponseError(e);
     }

@@ -1,8 +1,7 @@
 package io.tidemark.internal.cli.admin;
 
-import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.text.UntrustedText;
 import io.tidemark.management.internal.status.diagnosis.ClusterStatusReport;
@@ -44,11 +43,9 @@ public final class StatusCommand implements Callable<Integer> {
   @Override
   public Integer call() throws InterruptedException {
     URI uri = api.uri("status");
-    ObjectMapper mapper =
-        new ObjectMapper().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
     String clear = watch && !json && ProgressBar.hasTerminal() ? CLEAR_SCREEN : "";
     while (true) {
-      Outcome outcome = fetchStatus(uri, mapper);
+      Outcome outcome = fetchStatus(uri);
       System.out.println(clear + outcome.text());
       if (!watch || System.out.checkError()) {
         return outcome.exitCode();
@@ -61,21 +58,19 @@ public final class StatusCommand implements Callable<Integer> {
    * Fetches the status, and returns the exit code and the text to print. A failure is returned in
    * the same way, so that {@code --watch} keeps running.
    */
-  private Outcome fetchStatus(URI uri, ObjectMapper mapper) {
+  private Outcome fetchStatus(URI uri) {
     try {
-      JsonNode response = DashboardApiClient.fetch(uri, mapper, "problems");
-      ClusterStatusReport status = mapper.treeToValue(response, ClusterStatusReport.class);
+      JsonNode response = DashboardApiClient.fetch("GET", uri, "problems");
+      ClusterStatusReport status = DashboardApiClient.convert(response, ClusterStatusReport.class);
       return new Outcome(
           status.healthy() ? 0 : 1,
           json ? UntrustedText.escape(response.toString()) : StatusFormatter.format(status));
     } catch (IOException e) {
       String text = "No status from %s: %s".formatted(api.address(), explain(e));
+      JsonNode failure =
+          JsonNodeFactory.instance.objectNode().put("healthy", false).put("summary", text);
       return new Outcome(
-          NO_STATUS_EXIT_CODE,
-          UntrustedText.escape(
-              json
-                  ? mapper.createObjectNode().put("healthy", false).put("summary", text).toString()
-                  : text));
+          NO_STATUS_EXIT_CODE, UntrustedText.escape(json ? failure.toString() : text));
     }
   }
 
