@@ -6,6 +6,7 @@ import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.PartitionReader;
+import io.tidemark.client.TidemarkClient;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.entityjournal.JournalCommand;
@@ -38,9 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import java.util.function.Predicate;
-import java.util.stream.IntStream;
 
 /**
  * Tidemark's replicated journal as the source or target of a journal migration.
@@ -65,8 +64,11 @@ public final class TidemarkJournal implements StoredJournal {
   private static final int MAX_IN_FLIGHT_APPENDS = 250;
 
   private final JournalStores stores;
-  private final JournalStores.Started migrationStores;
+  private final TidemarkClient client;
   private final MigrationJournalPartitions streams;
+  private final EventStore eventStore;
+  private final SnapshotStore snapshotStore;
+  private final StateStore stateStore;
   private final PersistencePluginClient plugins;
   private final MigrationCompletionMarkers completionMarkers;
 
@@ -95,14 +97,11 @@ public final class TidemarkJournal implements StoredJournal {
     this.stores = JournalStores.of(system, journalId);
     JournalStores.Started applicationStores =
         stores.call(CompletableFuture::completedFuture).toCompletableFuture().join();
+    this.client = applicationStores.client();
     this.streams = new MigrationJournalPartitions(applicationStores.partitions());
-    this.migrationStores =
-        new JournalStores.Started(
-            applicationStores.client(),
-            streams,
-            new EventStore(streams),
-            new SnapshotStore(streams),
-            new StateStore(streams));
+    this.eventStore = new EventStore(streams);
+    this.snapshotStore = new SnapshotStore(streams);
+    this.stateStore = new StateStore(streams);
     // Durable states are read directly from the journal that the journal plugin names.
     this.plugins = new PersistencePluginClient(system, journalId, snapshotStoreId, journalId);
     this.sourceHash = sourceName.hashCode() | Integer.MIN_VALUE;
@@ -142,7 +141,7 @@ public final class TidemarkJournal implements StoredJournal {
     outboxes = new OutboxOffsets();
     for (int partition = 0; partition < endOffsets.length; partition++) {
       PartitionReader reader = openReader(partition);
-      endOffsets[partition] = await(it -> reader.latest());
+      endOffsets[partition] = await(reader.latest());
       readRecords(reader, endOffsets[partition])
           .forEach(it -> applyScannedRecord(it, fingerprints));
     }
@@ -157,9 +156,7 @@ public final class TidemarkJournal implements StoredJournal {
     Map<String, ProjectionProgress> caughtUpByName = projectionOffsets().checkCaughtUp(isCopied);
     outboxes
         .checkCaughtUp(
-            stores.journal(),
-            isCopied,
-            group -> await(journalStores -> journalStores.client().admin().describeGroup(group)))
+            stores.journal(), isCopied, group -> await(client.admin().describeGroup(group)))
         .forEach(
             (name, isCaughtUp) ->
                 caughtUpByName.put(name, new ProjectionProgress(isCaughtUp, List.of())));
@@ -276,13 +273,14 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public void setClosedToWrites(boolean isClosed) {
-    IntStream.range(0, endOffsets.length)
-        .forEach(partition -> await(it -> streams.setClosed(partition, isClosed)));
+    for (int partition = 0; partition < endOffsets.length; partition++) {
+      await(streams.setClosed(partition, isClosed));
+    }
   }
 
   @Override
   public long readHighestSequenceNr(String persistenceId) {
-    return await(journalStores -> journalStores.events().readHead(persistenceId)).sequenceNr();
+    return await(eventStore.readHead(persistenceId)).sequenceNr();
   }
 
   @Override
@@ -290,17 +288,12 @@ public final class TidemarkJournal implements StoredJournal {
       String persistenceId, long fromSequenceNr, long toSequenceNr) {
     EventReplay replay =
         await(
-            journalStores ->
-                journalStores
-                    .events()
-                    .readHead(persistenceId)
-                    .thenApply(
-                        head ->
-                            journalStores
-                                .events()
-                                .replay(persistenceId, head, fromSequenceNr, toSequenceNr)));
+            eventStore
+                .readHead(persistenceId)
+                .thenApply(
+                    head -> eventStore.replay(persistenceId, head, fromSequenceNr, toSequenceNr)));
     return ResultCursor.flatten(
-        () -> replay.hasNext() ? toEntityEvents(persistenceId, await(it -> replay.next())) : null);
+        () -> replay.hasNext() ? toEntityEvents(persistenceId, await(replay.next())) : null);
   }
 
   /** Returns the events up to the end of the last scan, merging the partitions by timestamp. */
@@ -351,7 +344,7 @@ public final class TidemarkJournal implements StoredJournal {
             requireNonNull(record.value(), "the scan has recorded every tombstone as a purge"));
     if (value instanceof JournalRecord.LargeValueCommit large) {
       value =
-          await(journalStores -> LargeValueStore.load(journalStores.partitions(), stream, large))
+          await(LargeValueStore.load(streams, stream, large))
               .map(JournalRecord::decode)
               .orElse(null);
     }
@@ -367,12 +360,9 @@ public final class TidemarkJournal implements StoredJournal {
   /** Opens a reader after a dummy lookup, which creates the journal's topic if it is missing. */
   private PartitionReader openReader(int partition) {
     return await(
-        journalStores ->
-            journalStores
-                .partitions()
-                .readHead(partition, "")
-                .thenCompose(
-                    exists -> journalStores.client().reader(stores.journal().topic(), partition)));
+        streams
+            .readHead(partition, "")
+            .thenCompose(exists -> client.reader(stores.journal().topic(), partition)));
   }
 
   /**
@@ -397,7 +387,7 @@ public final class TidemarkJournal implements StoredJournal {
               if (hasEnded[0]) {
                 return null;
               }
-              var page = await(it -> ForeignStages.detachInline(pages.pull())).orElse(null);
+              var page = await(ForeignStages.detachInline(pages.pull())).orElse(null);
               hasEnded[0] = page == null;
               return page;
             },
@@ -409,9 +399,7 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public Optional<Snapshot> readLatestSnapshot(String persistenceId) {
-    return await(
-        journalStores ->
-            journalStores.snapshots().load(persistenceId, JournalRecord.SnapshotRange.ALL));
+    return await(snapshotStore.load(persistenceId, JournalRecord.SnapshotRange.ALL));
   }
 
   @Override
@@ -421,7 +409,7 @@ public final class TidemarkJournal implements StoredJournal {
 
   @Override
   public Optional<State> readState(String persistenceId) {
-    return await(journalStores -> journalStores.states().get(persistenceId));
+    return await(stateStore.get(persistenceId));
   }
 
   /**
@@ -435,22 +423,18 @@ public final class TidemarkJournal implements StoredJournal {
     List<CompletionStage<Void>> inFlight = new ArrayList<>();
     for (EntityEvent event : events) {
       Entry entry =
-          migrationStores
-              .events()
-              .encodeMigratedWrite(
-                  event.persistenceId(), sourceHash, event.sequenceNr(), List.of(event.event()));
+          eventStore.encodeMigratedWrite(
+              event.persistenceId(), sourceHash, event.sequenceNr(), List.of(event.event()));
       CompletionStage<Void> stored =
-          migrationStores
-              .events()
-              .append(
-                  event.persistenceId(),
-                  lastSequenceNrs.put(event.persistenceId(), event.sequenceNr()),
-                  List.of(entry));
+          eventStore.append(
+              event.persistenceId(),
+              lastSequenceNrs.put(event.persistenceId(), event.sequenceNr()),
+              List.of(entry));
       inFlight.add(stored);
       // A large event is written with several commands, so wait, or the next event could overtake
       // it.
       if (inFlight.size() == MAX_IN_FLIGHT_APPENDS
-          || entry.value().remaining() > migrationStores.partitions().maxBytes() / 2) {
+          || entry.value().remaining() > streams.maxBytes() / 2) {
         awaitAll(inFlight);
       }
     }
@@ -458,7 +442,7 @@ public final class TidemarkJournal implements StoredJournal {
   }
 
   private void awaitAll(List<CompletionStage<Void>> inFlight) {
-    inFlight.forEach(pending -> await(it -> pending));
+    inFlight.forEach(this::await);
     inFlight.clear();
   }
 
@@ -466,25 +450,16 @@ public final class TidemarkJournal implements StoredJournal {
   public void deleteEventsTo(String persistenceId, long toSequenceNr) {
     long highestSequenceNr = readHighestSequenceNr(persistenceId);
     if (highestSequenceNr < toSequenceNr) {
-      await(
-          journalStores ->
-              journalStores
-                  .events()
-                  .append(
-                      persistenceId,
-                      highestSequenceNr,
-                      List.of(
-                          journalStores
-                              .events()
-                              .encodeMigratedWrite(
-                                  persistenceId, sourceHash, toSequenceNr, List.of()))));
+      Entry emptyWrite =
+          eventStore.encodeMigratedWrite(persistenceId, sourceHash, toSequenceNr, List.of());
+      await(eventStore.append(persistenceId, highestSequenceNr, List.of(emptyWrite)));
     }
-    await(journalStores -> journalStores.events().delete(persistenceId, toSequenceNr));
+    await(eventStore.delete(persistenceId, toSequenceNr));
   }
 
   @Override
   public void saveSnapshot(String persistenceId, Snapshot snapshot) {
-    await(journalStores -> journalStores.snapshots().save(persistenceId, snapshot));
+    await(snapshotStore.save(persistenceId, snapshot));
   }
 
   @Override
@@ -492,23 +467,20 @@ public final class TidemarkJournal implements StoredJournal {
     long currentRevision = readState(persistenceId).map(State::revision).orElse(0L);
     State copy =
         new State(sourceHash, state.revision(), state.timestamp(), state.tag(), state.value());
-    await(journalStores -> journalStores.states().replace(persistenceId, currentRevision, copy));
+    await(stateStore.replace(persistenceId, currentRevision, copy));
   }
 
   @Override
   public void removeSnapshots(String persistenceId) {
-    await(
-        journalStores ->
-            journalStores.snapshots().delete(persistenceId, JournalRecord.SnapshotRange.ALL));
+    await(snapshotStore.delete(persistenceId, JournalRecord.SnapshotRange.ALL));
   }
 
   @Override
   public void removeEntity(String persistenceId) {
-    await(
-        journalStores -> journalStores.events().purge(persistenceId, "", /* dropsUnread= */ true));
+    await(eventStore.purge(persistenceId, "", /* dropsUnread= */ true));
   }
 
-  private <T> T await(Function<JournalStores.Started, CompletionStage<T>> operation) {
-    return BlockingAwait.await(stores.system(), operation.apply(migrationStores));
+  private <T> T await(CompletionStage<T> operation) {
+    return BlockingAwait.await(stores.system(), operation);
   }
 }

@@ -117,13 +117,12 @@ public abstract class SqlJournal implements StoredJournal {
         fingerprints,
         snapshotTable(),
         "select {persistenceId}, {sequenceNumber}, {created}, %s from {table} s where {sequenceNumber} = (select max({sequenceNumber}) from {table} t where t.{persistenceId} = s.{persistenceId})");
-    stateTables()
-        .forEach(
-            table ->
-                addToFingerprints(
-                    fingerprints,
-                    table,
-                    "select {persistenceId}, {revision}, {stateTimestamp}, %s from {table} s"));
+    for (PluginTable table : stateTables()) {
+      addToFingerprints(
+          fingerprints,
+          table,
+          "select {persistenceId}, {revision}, {stateTimestamp}, %s from {table} s");
+    }
     return fingerprints;
   }
 
