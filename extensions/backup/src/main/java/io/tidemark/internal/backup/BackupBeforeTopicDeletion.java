@@ -175,12 +175,7 @@ final class BackupBeforeTopicDeletion {
             .toList();
     state.busy = true;
     rounds.sendOnce(
-        partitions.stream()
-            .map(
-                partition ->
-                    ReplicaRequestRounds.AddressedRequest.toLeader(
-                        partition, image, state::nextRequest))
-            .toList(),
+        ReplicaRequestRounds.AddressedRequest.toLeaders(partitions, image, state::nextRequest),
         BackupResponse.class,
         settings.timeoutMs(),
         responses -> {

@@ -90,16 +90,11 @@ final class BackupVerification {
                     listings
                         .computeIfAbsent(folder.path(), it -> ArchiveListing.list(folder))
                         .selectCovering(part.range());
-                cover
-                    .objects()
-                    .forEach(
-                        name ->
-                            requireObject(
-                                folder,
-                                name.whole(),
-                                Math.max(
-                                    cover.startOffset(),
-                                    name.base() == null ? cover.compactedHighWatermark() : 0)));
+                for (ObjectName name : cover.objects()) {
+                  long compactedOffset = name.base() == null ? cover.compactedHighWatermark() : 0;
+                  requireObject(
+                      folder, name.whole(), Math.max(cover.startOffset(), compactedOffset));
+                }
                 if (!cover.isComplete()) {
                   recordProblem(
                       folder.missingOffsetException(cover.firstMissingFrom(cover.startOffset())));

@@ -41,10 +41,15 @@ public final class ReplicaRequestRounds {
    */
   public record AddressedRequest(int broker, ReplicaRequest<?> request) {
 
-    public static AddressedRequest toLeader(
-        PartitionId id, MetadataImage image, RequestFactory factory) {
-      PartitionState state = image.requirePartition(id);
-      return new AddressedRequest(state.leader(), factory.create(id, state.leaderEpoch()));
+    /** Creates one request for the leader of each partition, in the order of the partitions. */
+    public static List<AddressedRequest> toLeaders(
+        List<PartitionId> partitions, MetadataImage image, RequestFactory factory) {
+      List<AddressedRequest> requests = new ArrayList<>();
+      for (PartitionId id : partitions) {
+        PartitionState state = image.requirePartition(id);
+        requests.add(new AddressedRequest(state.leader(), factory.create(id, state.leaderEpoch())));
+      }
+      return requests;
     }
   }
 

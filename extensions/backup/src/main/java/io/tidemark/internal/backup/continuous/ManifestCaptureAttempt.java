@@ -287,9 +287,7 @@ final class ManifestCaptureAttempt {
 
   private List<ReplicaRequestRounds.AddressedRequest> requestsFor(
       List<PartitionId> targets, RequestFactory factory) {
-    return targets.stream()
-        .map(it -> ReplicaRequestRounds.AddressedRequest.toLeader(it, image, factory))
-        .toList();
+    return ReplicaRequestRounds.AddressedRequest.toLeaders(targets, image, factory);
   }
 
   private void sendRound(

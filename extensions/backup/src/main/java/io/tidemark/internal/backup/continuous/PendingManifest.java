@@ -192,14 +192,10 @@ final class PendingManifest {
         damaged.isEmpty()
             ? List.of()
             : cover.objects().stream().filter(it -> damaged.contains(folder.path() + it)).toList();
-    corrupt.forEach(
-        name ->
-            losses.add(
-                new LostRecords(
-                    id,
-                    Math.max(name.firstOffset(), cover.startOffset()),
-                    folder.path() + name,
-                    describeDamage(folder, name))));
+    for (ObjectName name : corrupt) {
+      long offset = Math.max(name.firstOffset(), cover.startOffset());
+      losses.add(new LostRecords(id, offset, folder.path() + name, describeDamage(folder, name)));
+    }
     if (wasStored && !cover.isComplete()) {
       long offset = cover.firstMissingFrom(cover.startOffset());
       losses.add(

@@ -305,16 +305,11 @@ final class PendingManifestWriter {
               total);
     }
     List<ReplicaRequestRounds.AddressedRequest> requests =
-        missing.stream()
-            .map(
-                partition ->
-                    ReplicaRequestRounds.AddressedRequest.toLeader(
-                        partition,
-                        port.image(),
-                        (id, epoch) ->
-                            new UploadRecords(
-                                id, epoch, manifest.requirePartition(id).range().endOffset())))
-            .toList();
+        ReplicaRequestRounds.AddressedRequest.toLeaders(
+            missing,
+            port.image(),
+            (id, epoch) ->
+                new UploadRecords(id, epoch, manifest.requirePartition(id).range().endOffset()));
     Consumer<List<BackupResponse>> done =
         responses -> handleUploadResponses(missing, responses, losses);
     if (losses.isEmpty()) {

@@ -49,12 +49,7 @@ public record EmptyClusterCheck(
             .flatMap(it -> image.partitionsOf(it).stream())
             .toList();
     rounds.sendWithRetries(
-        partitions.stream()
-            .map(
-                partition ->
-                    ReplicaRequestRounds.AddressedRequest.toLeader(
-                        partition, image, DescribeLog::new))
-            .toList(),
+        ReplicaRequestRounds.AddressedRequest.toLeaders(partitions, image, DescribeLog::new),
         BackupResponse.class,
         timeoutMs,
         responses -> {
