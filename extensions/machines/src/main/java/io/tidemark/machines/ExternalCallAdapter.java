@@ -1,5 +1,6 @@
 package io.tidemark.machines;
 
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.machines.internal.MachineTypeLogic.RequestWithReply;
 import io.tidemark.machines.internal.codec.ValueCodec;
@@ -15,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
@@ -134,11 +134,7 @@ final class ExternalCallAdapter {
             "the function of an external call returned no stage");
     ForeignStages.detach(stage)
         .thenApply(reply -> codec == null ? Payload.NONE : encodeResult(codec, reply))
-        .whenComplete(
-            (reply, e) ->
-                onOutcome.accept(
-                    reply,
-                    e instanceof CompletionException && e.getCause() != null ? e.getCause() : e));
+        .whenComplete((reply, e) -> onOutcome.accept(reply, FailureCauses.unwrap(e)));
     return () -> cancel(stage);
   }
 

@@ -38,55 +38,31 @@ record HandlerRegistry<E, S>(
   <R, C> HandlerRegistry<E, S> onCommand(Class<C> type, CommandHandler<E, S, C, R> handler) {
     CommandHandler<E, S, Object, R> untyped =
         (state, it, effects) -> handler.apply(state, type.cast(it), effects);
+    var updated = withHandler(commands, type, untyped);
     return new HandlerRegistry<>(
-        withHandler(commands, type, untyped),
-        queries,
-        events,
-        results,
-        failures,
-        lists,
-        operatorCommands,
-        schemaHistory);
+        updated, queries, events, results, failures, lists, operatorCommands, schemaHistory);
   }
 
   <Q> HandlerRegistry<E, S> onQuery(Class<Q> type, BiFunction<S, Q, ?> handler) {
     BiFunction<S, Object, ?> untyped = (state, it) -> handler.apply(state, type.cast(it));
+    var updated = withHandler(queries, type, untyped);
     return new HandlerRegistry<>(
-        commands,
-        withHandler(queries, type, untyped),
-        events,
-        results,
-        failures,
-        lists,
-        operatorCommands,
-        schemaHistory);
+        commands, updated, events, results, failures, lists, operatorCommands, schemaHistory);
   }
 
   <T> HandlerRegistry<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
     BiFunction<S, Object, S> untyped = (state, it) -> handler.apply(state, type.cast(it));
+    var updated = withHandler(events, type, untyped);
     return new HandlerRegistry<>(
-        commands,
-        queries,
-        withHandler(events, type, untyped),
-        results,
-        failures,
-        lists,
-        operatorCommands,
-        schemaHistory);
+        commands, queries, updated, results, failures, lists, operatorCommands, schemaHistory);
   }
 
   @SuppressWarnings("unchecked") // The handler only gets this class and its result type.
   HandlerRegistry<E, S> onResult(Class<?> type, ResultHandler<E, S, ?, ?> handler) {
     var untyped = (ResultHandler<E, S, Object, Object>) handler;
+    var updated = withHandler(results, type, untyped);
     return new HandlerRegistry<>(
-        commands,
-        queries,
-        events,
-        withHandler(results, type, untyped),
-        failures,
-        lists,
-        operatorCommands,
-        schemaHistory);
+        commands, queries, events, updated, failures, lists, operatorCommands, schemaHistory);
   }
 
   <C> HandlerRegistry<E, S> onFailure(
@@ -94,15 +70,9 @@ record HandlerRegistry<E, S>(
     ResultHandler<E, S, Object, RequestFailure> untyped =
         (state, request, failure, effects) ->
             handler.apply(state, type.cast(request), failure, effects);
+    var updated = withHandler(failures, type, untyped);
     return new HandlerRegistry<>(
-        commands,
-        queries,
-        events,
-        results,
-        withHandler(failures, type, untyped),
-        lists,
-        operatorCommands,
-        schemaHistory);
+        commands, queries, events, results, updated, lists, operatorCommands, schemaHistory);
   }
 
   /** Returns whether a result or failure handler is registered for a message or external call. */
