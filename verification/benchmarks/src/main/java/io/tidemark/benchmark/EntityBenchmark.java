@@ -4,37 +4,25 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
-import akka.persistence.query.Offset;
 import akka.persistence.typed.PersistenceId;
 import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
-import akka.stream.KillSwitches;
-import akka.stream.SharedKillSwitch;
-import akka.stream.javadsl.Source;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.bench.callers.CpuTime;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.entities.JournalQueries;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicReference;
-import java.util.function.IntFunction;
-import java.util.function.Supplier;
 
 /**
  * Measures how fast entities persist events of 250 bytes and recover, on whichever journal the
@@ -42,9 +30,7 @@ import java.util.function.Supplier;
  * measures one round for each line of standard input, so that several journals can take turns.
  *
  * <p>The arguments are the journal's name, the seconds for each workload, and the IDs of further
- * processes whose CPU time counts. With 0 seconds, it only runs a node. With the name "queries", it
- * measures what queries cost on the replicated journal, and the second argument scales the number
- * of events.
+ * processes whose CPU time counts. With 0 seconds, it only runs a node.
  */
 public final class EntityBenchmark {
   private static final int BUSY_ENTITIES = 200;
@@ -52,26 +38,16 @@ public final class EntityBenchmark {
   private static final int WARM_COMPILER_PERCENT = 10;
   private static final int MAX_WARM_UP_SECONDS = 300;
   private static final long TIMEOUT_SECONDS = 120;
-  private static final int TAGS = 50;
-  private static final int QUERIES_BY_ID = 2_000;
-  private static final int RARE_EVERY = 10_000;
 
   /** Writes so many events one after the other, and stops. */
   private static final class Writer extends EventSourcedBehavior<Integer, byte[], Long> {
     private final ActorContext<Integer> context;
     private final Runnable done;
-    private final Supplier<Set<String>> tags;
 
-    Writer(ActorContext<Integer> context, String id, Runnable done, Supplier<Set<String>> tags) {
+    Writer(ActorContext<Integer> context, String id, Runnable done) {
       super(PersistenceId.of("Writer", id));
       this.context = context;
       this.done = done;
-      this.tags = tags;
-    }
-
-    @Override
-    public Set<String> tagsFor(byte[] event) {
-      return tags.get();
     }
 
     @Override
@@ -96,7 +72,6 @@ public final class EntityBenchmark {
   private final ActorSystem<Void> system = ActorSystem.create(Behaviors.empty(), "entities");
   private final Map<String, Object> figures = new LinkedHashMap<>();
   private final List<ProcessHandle> processes = new ArrayList<>(List.of(ProcessHandle.current()));
-  private Supplier<Set<String>> tags = Set::of;
 
   private EntityBenchmark(List<String> others) {
     others.forEach(pid -> processes.add(ProcessHandle.of(Long.parseLong(pid)).orElseThrow()));
@@ -104,21 +79,16 @@ public final class EntityBenchmark {
 
   public static void main(String[] args) throws Exception {
     EntityBenchmark it = new EntityBenchmark(List.of(args).subList(2, args.length));
-    int amount = Integer.parseInt(args[1]);
+    int seconds = Integer.parseInt(args[1]);
     if (it.system.settings().config().hasPath("tidemark.broker.id")) {
       Tidemark.get(it.system).joinCluster(() -> {});
       Tidemark.get(it.system).whenReady().toCompletableFuture().join();
     }
-    if (amount == 0) {
+    if (seconds == 0) {
       return;
     }
     try {
-      if (args[0].equals("queries")) {
-        it.queries(amount);
-        it.printFigures();
-      } else {
-        it.entities(args[0], amount);
-      }
+      it.entities(args[0], seconds);
     } finally {
       it.system.terminate();
     }
@@ -170,80 +140,6 @@ public final class EntityBenchmark {
     return used;
   }
 
-  /** It writes about 1,000 times so many events in all. Each event reaches one live query. */
-  private void queries(int events) throws Exception {
-    AtomicReference<String> prefix = new AtomicReference<>("warm");
-    AtomicLong written = new AtomicLong();
-    tags =
-        () -> {
-          long count = written.incrementAndGet();
-          String tag = prefix.get() + count % TAGS;
-          return count % RARE_EVERY == 0 ? Set.of(tag, "rare") : Set.of(tag);
-        };
-    JournalQueries queries = JournalQueries.get(system);
-    int each = Math.max(1, events * BUSY_ENTITIES / QUERIES_BY_ID);
-    withQueries(TAGS, it -> queries.eventsByTag("warm" + it, Offset.noOffset()), "warm", 2 * each);
-    prefix.set("tag");
-    withQueries(TAGS, it -> queries.eventsByTag("tag" + it, Offset.noOffset()), "byTag", each);
-    run("alone", QUERIES_BY_ID, BUSY_ENTITIES, 1);
-    measure("aloneEvents", 0, () -> run("alone", QUERIES_BY_ID, BUSY_ENTITIES, each));
-    withQueries(
-        QUERIES_BY_ID,
-        it -> queries.eventsByPersistenceId("Writer|byId-" + it, 1, Long.MAX_VALUE),
-        "byId",
-        each);
-    figures.keySet().removeIf(it -> it.startsWith("warm"));
-    figures.put("events", written.get());
-    figures.put("rareReadBytes", readRareTag(queries));
-    var compactionResult =
-        Tidemark.get(system).client().admin().compact("__journal").toCompletableFuture().join();
-
-    figures.put("rareReadBytesCleaned", readRareTag(queries));
-    figures.put(
-        "journalBytes",
-        compactionResult.replicas().stream().mapToLong(it -> it.remainingBytes()).sum()
-            / processes.size());
-  }
-
-  private void withQueries(int count, IntFunction<Source<?, ?>> query, String round, int events)
-      throws Exception {
-    SharedKillSwitch stop = KillSwitches.shared("queries");
-    Semaphore delivered = new Semaphore(0);
-    for (int i = 0; i < count; i++) {
-      query.apply(i).map(it -> 1).via(stop.<Integer>flow()).runForeach(delivered::release, system);
-    }
-    // The first pass has the start of the queries, and the second replaces its figures.
-    for (int each : List.of(1, events)) {
-      measure(
-          round + "Events",
-          0,
-          () -> {
-            long written = run(round, QUERIES_BY_ID, BUSY_ENTITIES, each);
-            acquire(delivered, QUERIES_BY_ID * each);
-            return written;
-          });
-    }
-    stop.shutdown();
-  }
-
-  /** Returns the bytes that this process has read meanwhile, from files and sockets. */
-  private long readRareTag(JournalQueries queries) throws IOException {
-    long before = readBytes();
-    figures.put(
-        "rareEvents",
-        queries
-            .currentEventsByTag("rare", Offset.noOffset())
-            .runFold(0, (count, it) -> count + 1, system)
-            .toCompletableFuture()
-            .join());
-    return readBytes() - before;
-  }
-
-  private static long readBytes() throws IOException {
-    return Long.parseLong(
-        Files.readAllLines(Path.of("/proc/self/io")).get(0).replace("rchar: ", ""));
-  }
-
   /** Returns the number of written events, or without events that of recovered entities. */
   private long run(String name, int entities, int atOnce, int events) throws InterruptedException {
     Semaphore free = new Semaphore(atOnce);
@@ -253,7 +149,7 @@ public final class EntityBenchmark {
       String id = name + "-" + i;
       system
           .systemActorOf(
-              Behaviors.<Integer>setup(context -> new Writer(context, id, free::release, tags)),
+              Behaviors.<Integer>setup(context -> new Writer(context, id, free::release)),
               id + "-" + begunAt,
               Props.empty())
           .tell(events);
