@@ -63,7 +63,7 @@ class RegisteredProjectionTest {
               """
               include required(classpath("tidemark-journal.conf"))
               tidemark.entities.partitions = 2
-              tidemark.resized-projections = [Declared, Gained, Hidden, Merged]
+              tidemark.resized-projections = [Declared, Gained, Hidden, Merged, Unread]
               akka.projection.management { ask-timeout = 60 s, operation-timeout = 60 s }
               """);
 
@@ -244,6 +244,37 @@ class RegisteredProjectionTest {
   }
 
   @Test
+  void an_instance_that_waits_for_its_slices_refuses_to_clear_their_offset() {
+    startAndCatchUp("Waiting");
+    RunningProjection waiting = withOwnProvider(ProjectionId.of("Waiting", "new")).run(system);
+
+    Future<Done> cleared = ((RunningProjectionManagement<?>) waiting).setOffset(Option.empty());
+
+    assertThatThrownBy(() -> result(FutureConverters.asJava(cleared)))
+        .hasMessageContaining("has not started to read its slices");
+    waiting.stop();
+  }
+
+  @Test
+  void a_time_that_was_set_for_some_slices_skips_nothing_in_slices_that_nobody_has_read() {
+    entity(twoIdsInSlices("Unread", 512, 1023).get(0)).write("backlog");
+    entity(twoIdsInSlices("Unread", 0, 511).get(0)).write("low");
+    ProjectionId id = start("Unread", "0", "Unread", 511);
+    eventually().until(() -> seen.contains("low"));
+    projections.awaitManageable(id);
+    result(management.pause(id));
+    result(management.updateOffset(id, Offset.timestamp(Instant.now().plusSeconds(60))));
+    projections.stopAll();
+
+    start("Unread", "0", "Unread");
+    projections.awaitManageable(id);
+    assertThat(result(management.<Offset>getOffset(id))).isEmpty();
+    result(management.resume(id));
+
+    eventually().until(() -> seen.contains("backlog"));
+  }
+
+  @Test
   void setting_a_time_keeps_the_unread_events_of_entities_that_were_purged_after_that_time() {
     Instant beginning = Instant.now();
     ProjectionId id = startAndCatchUp("Timed");
@@ -271,6 +302,7 @@ class RegisteredProjectionTest {
     entity("Skipping|1").write("unread");
     result(journal.purge("Skipping|1"));
 
+    result(management.updateOffset(id, Offset.noOffset()));
     result(management.updateOffset(id, earlier));
     result(management.resume(id));
 

@@ -147,14 +147,13 @@ final class InstanceOffsets {
   }
 
   /**
-   * Returns the first serialized offset in the records, or else the offset at their partition
+   * Returns the serialized offset that all records have, or else the offset at their partition
    * positions. The result is empty if no offset has been saved.
    */
   private Optional<Object> extractOffset(List<ProjectionRecord> records, Query query) {
-    for (ProjectionRecord record : records) {
-      if (!record.offset().isEmpty()) {
-        return serializer.deserialize(record.offset());
-      }
+    var serialized = records.get(0).offset();
+    if (!serialized.isEmpty() && records.stream().allMatch(it -> it.offset().equals(serialized))) {
+      return serializer.deserialize(serialized);
     }
     if (records.stream().noneMatch(it -> it.phase() == Phase.SAVED)) {
       return Optional.empty();
@@ -169,8 +168,34 @@ final class InstanceOffsets {
         .thenCompose(
             instance ->
                 queryOf(instance)
-                    .map(query -> replaceQueryOffset(query, offset))
-                    .orElseGet(() -> takeOver(old -> withSerializedOffset(old, offset))));
+                    .map(query -> replaceQueryOffset(query, offset, requested.isEmpty()))
+                    .orElseGet(() -> replaceOwnOffset(instance, offset)));
+  }
+
+  /**
+   * Replaces an offset that is not kept by partition. That is refused for a new instance of a
+   * projection by slices, because other instances may read its slices before it starts.
+   */
+  private CompletionStage<StoredProjection> replaceOwnOffset(
+      ProjectionRecord instance, Optional<Object> offset) {
+    return store
+        .call(ProjectionStore::readDirectory)
+        .thenCompose(
+            ids -> {
+              if (instance.phase() == Phase.NEW
+                  && ids.stream().anyMatch(this::holdsSlicesOfThisProjection)) {
+                throw new IllegalArgumentException(
+                    "%s has no offset to change, because it has not started to read its slices. Change the offset after it has started"
+                        .formatted(id.describe()));
+              }
+              return takeOver(old -> withSerializedOffset(old, offset));
+            });
+  }
+
+  private boolean holdsSlicesOfThisProjection(ProjectionRecordId recordId) {
+    return recordId instanceof ProjectionRecordId.Slices part
+        && part.name().equals(id.name())
+        && part.query().isBySlices();
   }
 
   /**
@@ -178,7 +203,7 @@ final class InstanceOffsets {
    * by slices, this changes the record of each of its partitions.
    */
   private CompletionStage<StoredProjection> replaceQueryOffset(
-      Query query, Optional<Object> offset) {
+      Query query, Optional<Object> offset, boolean isCleared) {
     offset.ifPresent(this::requireSupportedOffset);
     // Check the whole range first, so that an offset of too few slices changes no partition.
     offsetUpdate(offset, query);
@@ -192,7 +217,8 @@ final class InstanceOffsets {
     List<ProjectionRecordId.Slices> parts = idsOf(query);
     return Stages.traverse(parts, this::read)
         .thenAccept(records -> requireKnownSlices(query, records))
-        .thenCompose(known -> Stages.traverse(parts, part -> replaceOffsetOfPart(part, offset)))
+        .thenCompose(
+            known -> Stages.traverse(parts, part -> replaceOffsetOfPart(part, offset, isCleared)))
         .thenCompose(replaced -> takeOver(instanceUpdate));
   }
 
@@ -211,10 +237,10 @@ final class InstanceOffsets {
   }
 
   private CompletionStage<?> replaceOffsetOfPart(
-      ProjectionRecordId.Slices part, Optional<Object> offset) {
+      ProjectionRecordId.Slices part, Optional<Object> offset, boolean isCleared) {
     return store
         .call(it -> it.takeOver(part, offsetUpdate(offset, part.query())))
-        .thenCompose(replaced -> registerAnewIfCleared(part.query(), offset));
+        .thenCompose(replaced -> registerAnewIf(isCleared, part.query()));
   }
 
   /**
@@ -222,9 +248,9 @@ final class InstanceOffsets {
    * of purged entities. This must therefore follow the write that clears the offset, which may
    * fail. Any other offset may be meant to skip an event, and keeps the registration.
    */
-  private CompletionStage<?> registerAnewIfCleared(Query query, Optional<Object> offset) {
+  private CompletionStage<?> registerAnewIf(boolean isCleared, Query query) {
     var rewind = new ReaderRequest.Rewind(query.readerId(id.name()));
-    List<Integer> partitions = offset.isEmpty() ? query.partitions() : List.of();
+    List<Integer> partitions = isCleared ? query.partitions() : List.of();
     return Stages.traverse(partitions, it -> journalOf(query).updateReader(it, rewind));
   }
 

@@ -283,7 +283,9 @@ final class OffsetWriter implements QueryObserver {
     String slices = startingQuery.minSlice() + "-" + startingQuery.maxSlice();
     // If two conflicting instances start together, this order lets one of them win everywhere.
     for (ProjectionRecordId id : ids) {
-      takenOver = takenOver.thenCompose(done -> takeOver(id, slices, this::withOffsetOfInstance));
+      takenOver =
+          takenOver.thenCompose(
+              done -> takeOver(id, slices, record -> withOffsetOfInstance(record, startingQuery)));
     }
     ProjectionRecord instance =
         instanceRecord()
@@ -302,15 +304,16 @@ final class OffsetWriter implements QueryObserver {
   }
 
   /**
-   * Applies an offset that an operator or a finite query has stored before this query was known. If
-   * another query was known then, the offset was meant for its slices, so it must not replace the
-   * progress in slices that the instance has gained since.
+   * Applies an offset that an operator or a finite query has stored before this journal's query was
+   * known. It never replaces progress, and never reaches slices that the instance has gained.
    */
-  private ProjectionRecord withOffsetOfInstance(ProjectionRecord record) {
+  private ProjectionRecord withOffsetOfInstance(ProjectionRecord record, Query startingQuery) {
     ProjectionRecord instance = instanceRecord();
     boolean hasOffset = instance.phase() == Phase.RESET || !instance.offset().isEmpty();
-    boolean applies = record.phase() == Phase.NEW || !(instance.source() instanceof Query);
-    return hasOffset && applies
+    boolean wasKnown =
+        instance.source() instanceof Query previous
+            && previous.journal().equals(startingQuery.journal());
+    return hasOffset && !wasKnown && record.phase() == Phase.NEW
         ? record.withProgress(Phase.RESET, List.of(), instance.offset())
         : record;
   }

@@ -169,7 +169,8 @@ public final class ProjectionStore {
         && rejection.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
   }
 
-  private CompletionStage<List<ProjectionRecordId>> readDirectory() {
+  /** Reads the IDs of the records of all projections. */
+  public CompletionStage<List<ProjectionRecordId>> readDirectory() {
     return states.get(DIRECTORY_ID).thenApply(ProjectionStore::decodeDirectory);
   }
 
