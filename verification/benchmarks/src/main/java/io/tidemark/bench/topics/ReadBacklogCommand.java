@@ -1,6 +1,5 @@
 package io.tidemark.bench.topics;
 
-
 import io.tidemark.bench.harness.AckRecorder;
 import io.tidemark.bench.harness.BenchCluster;
 import io.tidemark.bench.harness.BenchmarkRunner;
