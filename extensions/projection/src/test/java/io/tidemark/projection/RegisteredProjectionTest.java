@@ -256,6 +256,29 @@ class RegisteredProjectionTest {
   }
 
   @Test
+  void an_instance_that_has_changed_to_a_finite_query_refuses_a_clearing_that_a_rollback_ignores() {
+    ProjectionId id = startAndCatchUp("Finite");
+    projections.stopAll();
+    entity("Finite|1").write("finite");
+    var provider =
+        new QueryProvider<EventEnvelope<String>>(
+            stored ->
+                JournalQueries.get(system)
+                    .currentEventsBySlices("Finite", 0, 1023, stored.orElse(Offset.noOffset())),
+            EventEnvelope::offset);
+    RunningProjection finite =
+        TidemarkProjection.atMostOnce(id, provider, () -> handler(it -> seen.add(it.event())))
+            .run(system);
+    eventually().until(() -> seen.contains("finite"));
+
+    Future<Done> cleared = ((RunningProjectionManagement<?>) finite).setOffset(Option.empty());
+
+    assertThatThrownBy(() -> result(FutureConverters.asJava(cleared)))
+        .hasMessageContaining("with a live query");
+    finite.stop();
+  }
+
+  @Test
   void a_time_that_was_set_for_some_slices_skips_nothing_in_slices_that_nobody_has_read() {
     entity(twoIdsInSlices("Unread", 512, 1023).get(0)).write("backlog");
     entity(twoIdsInSlices("Unread", 0, 511).get(0)).write("low");

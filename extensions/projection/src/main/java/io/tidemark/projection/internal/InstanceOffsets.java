@@ -21,10 +21,12 @@ import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.projection.StoredProjection;
 import io.tidemark.internal.readers.ReaderRequest;
+import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
@@ -163,39 +165,42 @@ final class InstanceOffsets {
 
   /** Replaces the offset, or clears it if the argument is empty. */
   CompletionStage<?> replaceOffset(Optional<Object> requested) {
-    Optional<Object> offset = requested.filter(it -> !it.equals(Offset.noOffset()));
+    // Without a stored offset, a source provider may choose a later start than the beginning.
+    Optional<Object> inQuery =
+        requested.map(it -> it.equals(Offset.noOffset()) ? Offset.timestamp(Instant.EPOCH) : it);
+    Optional<Object> elsewhere = requested.filter(it -> !it.equals(Offset.noOffset()));
     return read(id)
         .thenCompose(
             instance ->
                 queryOf(instance)
-                    .map(query -> replaceQueryOffset(query, offset, requested.isEmpty()))
-                    .orElseGet(() -> replaceOwnOffset(instance, offset)));
+                    .map(query -> replaceQueryOffset(query, inQuery))
+                    .orElseGet(() -> replaceOwnOffset(instance, elsewhere)));
   }
 
   /**
-   * Replaces an offset that is not kept by partition. That is refused for a new instance of a
-   * projection by slices, because other instances may read its slices before it starts.
+   * Replaces an offset that is not kept by partition. That is refused if the instance may go on to
+   * run a live query in which the change would be ignored, or would reach other slices.
    */
   private CompletionStage<StoredProjection> replaceOwnOffset(
       ProjectionRecord instance, Optional<Object> offset) {
+    boolean isNew = instance.phase() == Phase.NEW;
+    Predicate<StoredProjection> conflicts =
+        other ->
+            other.id() instanceof ProjectionRecordId.Slices part
+                && part.name().equals(id.name())
+                && (isNew ? part.query().isBySlices() : other.record().phase() == Phase.SAVED);
+    boolean awaitsSlices = isNew && provider.original() instanceof BySlicesSourceProvider;
     return store
-        .call(ProjectionStore::readDirectory)
+        .list()
         .thenCompose(
-            ids -> {
-              if (instance.phase() == Phase.NEW
-                  && ids.stream().anyMatch(this::holdsSlicesOfThisProjection)) {
+            records -> {
+              if (awaitsSlices || records.stream().anyMatch(conflicts)) {
                 throw new IllegalArgumentException(
-                    "%s has no offset to change, because it has not started to read its slices. Change the offset after it has started"
+                    "%s keeps its offset, because it has not started to read its slices or its tag with a live query. Change the offset after it has started"
                         .formatted(id.describe()));
               }
               return takeOver(old -> withSerializedOffset(old, offset));
             });
-  }
-
-  private boolean holdsSlicesOfThisProjection(ProjectionRecordId recordId) {
-    return recordId instanceof ProjectionRecordId.Slices part
-        && part.name().equals(id.name())
-        && part.query().isBySlices();
   }
 
   /**
@@ -203,7 +208,7 @@ final class InstanceOffsets {
    * by slices, this changes the record of each of its partitions.
    */
   private CompletionStage<StoredProjection> replaceQueryOffset(
-      Query query, Optional<Object> offset, boolean isCleared) {
+      Query query, Optional<Object> offset) {
     offset.ifPresent(this::requireSupportedOffset);
     // Check the whole range first, so that an offset of too few slices changes no partition.
     offsetUpdate(offset, query);
@@ -217,8 +222,7 @@ final class InstanceOffsets {
     List<ProjectionRecordId.Slices> parts = idsOf(query);
     return Stages.traverse(parts, this::read)
         .thenAccept(records -> requireKnownSlices(query, records))
-        .thenCompose(
-            known -> Stages.traverse(parts, part -> replaceOffsetOfPart(part, offset, isCleared)))
+        .thenCompose(known -> Stages.traverse(parts, part -> replaceOffsetOfPart(part, offset)))
         .thenCompose(replaced -> takeOver(instanceUpdate));
   }
 
@@ -237,10 +241,10 @@ final class InstanceOffsets {
   }
 
   private CompletionStage<?> replaceOffsetOfPart(
-      ProjectionRecordId.Slices part, Optional<Object> offset, boolean isCleared) {
+      ProjectionRecordId.Slices part, Optional<Object> offset) {
     return store
         .call(it -> it.takeOver(part, offsetUpdate(offset, part.query())))
-        .thenCompose(replaced -> registerAnewIf(isCleared, part.query()));
+        .thenCompose(replaced -> registerAnewIfCleared(part.query(), offset));
   }
 
   /**
@@ -248,9 +252,9 @@ final class InstanceOffsets {
    * of purged entities. This must therefore follow the write that clears the offset, which may
    * fail. Any other offset may be meant to skip an event, and keeps the registration.
    */
-  private CompletionStage<?> registerAnewIf(boolean isCleared, Query query) {
+  private CompletionStage<?> registerAnewIfCleared(Query query, Optional<Object> offset) {
     var rewind = new ReaderRequest.Rewind(query.readerId(id.name()));
-    List<Integer> partitions = isCleared ? query.partitions() : List.of();
+    List<Integer> partitions = offset.isEmpty() ? query.partitions() : List.of();
     return Stages.traverse(partitions, it -> journalOf(query).updateReader(it, rewind));
   }
 

@@ -169,8 +169,7 @@ public final class ProjectionStore {
         && rejection.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER;
   }
 
-  /** Reads the IDs of the records of all projections. */
-  public CompletionStage<List<ProjectionRecordId>> readDirectory() {
+  private CompletionStage<List<ProjectionRecordId>> readDirectory() {
     return states.get(DIRECTORY_ID).thenApply(ProjectionStore::decodeDirectory);
   }
 
