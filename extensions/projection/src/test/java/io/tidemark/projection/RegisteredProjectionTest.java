@@ -298,6 +298,49 @@ class RegisteredProjectionTest {
   }
 
   @Test
+  void a_projection_by_slices_refuses_an_offset_before_its_first_query_has_started() {
+    RunningProjection starting =
+        TidemarkProjection.atLeastOnce(
+                ProjectionId.of("Preset", "0"),
+                EventSourcedProvider.<String>eventsBySlices(system, IDENTIFIER, "Preset", 0, 511),
+                () -> {
+                  throw new IllegalStateException("the handler cannot start");
+                })
+            .run(system);
+
+    Future<Done> cleared = ((RunningProjectionManagement<?>) starting).setOffset(Option.empty());
+
+    assertThatThrownBy(() -> result(FutureConverters.asJava(cleared)))
+        .hasMessageContaining("has not started to read its slices");
+    starting.stop();
+  }
+
+  @Test
+  void setting_no_offset_starts_at_the_beginning_even_if_the_provider_would_start_now() {
+    entity("Beginning|1").write("old");
+    ProjectionId id = ProjectionId.of("Beginning", "0");
+    Offset now = Offset.timestamp(Instant.now().plusSeconds(60));
+    var provider =
+        new QueryProvider<EventEnvelope<String>>(
+            stored ->
+                JournalQueries.get(system).eventsBySlices("Beginning", 0, 1023, stored.orElse(now)),
+            EventEnvelope::offset);
+    projections.start(
+        TidemarkProjection.atLeastOnce(id, provider, () -> handler(it -> seen.add(it.event()))));
+    eventually()
+        .until(
+            () -> {
+              entity("Beginning|2").write("new");
+              return seen.contains("new");
+            });
+    projections.awaitManageable(id);
+
+    result(management.updateOffset(id, Offset.noOffset()));
+
+    eventually().until(() -> seen.contains("old"));
+  }
+
+  @Test
   void setting_a_time_keeps_the_unread_events_of_entities_that_were_purged_after_that_time() {
     Instant beginning = Instant.now();
     ProjectionId id = startAndCatchUp("Timed");
