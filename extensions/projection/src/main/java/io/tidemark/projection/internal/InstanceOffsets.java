@@ -213,8 +213,7 @@ final class InstanceOffsets {
     // Check the whole range first, so that an offset of too few slices changes no partition.
     offsetUpdate(offset, query);
     // The instance may next start in another journal, so its own record keeps the offset too,
-    // unless
-    // that consists of positions in the present journal.
+    // unless that consists of positions in the present journal.
     UnaryOperator<ProjectionRecord> instanceUpdate =
         offset.orElse(null) instanceof JournalOffset
             ? old -> old.withProgress(Phase.STARTED, List.of(), List.of())
