@@ -205,17 +205,21 @@ class ClientsTest {
     assertEquals(List.of("committed"), Kcat.read(brokers, name, ""));
     assertEquals("committed".length(), brokers.committed(name));
 
-    String tool = "kafka-transactions --bootstrap-server " + brokers.bootstrap();
-    assertPrints(name + "\\s.*Ongoing", KafkaTools.run(tool + " list"));
+    assertPrints(name + "\\s.*Ongoing", runTransactionsTool("list"));
     assertPrints(
-        "Ongoing.*" + name + "-0", KafkaTools.run(tool + " describe --transactional-id " + name));
+        "Ongoing.*" + name + "-0", runTransactionsTool("describe --transactional-id " + name));
     // Only the heading: the coordinator knows this transaction.
     assertPrints(
         "^Topic.*\\s*$",
-        KafkaTools.run(tool + " find-hanging --max-transaction-timeout 0 --topic " + name));
-    assertEquals(
-        "", KafkaTools.run(tool + " abort --partition 0 --start-offset 4 --topic " + name));
+        runTransactionsTool("find-hanging --max-transaction-timeout 0 --topic " + name));
+    assertEquals("", runTransactionsTool("abort --partition 0 --start-offset 4 --topic " + name));
     assertEquals(List.of("committed", "later"), Kcat.read(brokers, name, ""));
+  }
+
+  /** This tool never closes its admin client, so it needs a process of its own. */
+  private static String runTransactionsTool(String arguments) throws Exception {
+    String command = "kafka-transactions --bootstrap-server %s " + arguments;
+    return String.join("\n", KafkaTools.start(command, brokers.bootstrap()).result());
   }
 
   private static void assertPrints(String pattern, String printed) {

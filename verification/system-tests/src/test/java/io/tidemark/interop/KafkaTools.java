@@ -86,7 +86,19 @@ final class KafkaTools {
       System.setIn(in);
       Thread.currentThread().setContextClassLoader(own);
     }
+    requireClosedClients(words.get(0));
     return printed.toString();
+  }
+
+  /** A client that stays open keeps reconnecting, and logs into the output of later tests. */
+  private static void requireClosedClients(String mainClass) {
+    for (Thread thread : Thread.getAllStackTraces().keySet()) {
+      if (thread.getContextClassLoader() == loader && thread.getName().startsWith("kafka-")) {
+        throw new AssertionError(
+            "%s has left the thread '%s' running. Run it with KafkaTools.start instead"
+                .formatted(mainClass, thread.getName()));
+      }
+    }
   }
 
   private static ClassLoader loader() throws Exception {
