@@ -47,8 +47,8 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
   }
 
   /**
-   * Returns the query's stream. If a live query feeds a projection whose offsets Tidemark stores,
-   * it also reports its progress to that projection's {@link QueryObserver}.
+   * Returns the query's stream. If the query feeds a projection whose offsets Tidemark stores, it
+   * also reports its progress to that projection's {@link QueryObserver}.
    *
    * @param converterFactory creates a converter for each materialization
    */
@@ -57,9 +57,6 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
         startTimeOf(startOffset)
             .map(time -> sourceFromTime(time, converterFactory))
             .orElseGet(() -> sourceFromOffset(startOf(startOffset), converterFactory));
-    if (mode != QueryMode.LIVE) {
-      return unobserved;
-    }
     return Source.<T, NotUsed>fromMaterializer(
             (materializer, attributes) ->
                 attributes

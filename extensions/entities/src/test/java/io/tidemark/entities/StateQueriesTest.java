@@ -106,13 +106,16 @@ class StateQueriesTest {
     result(states.upsertObject("Polled|Aa", 1, page, "polled"));
     result(states.upsertObject("Polled|BB", 1, page, "polled"));
     result(states.upsertObject("Polled|BB", 2, page, "polled"));
-    // A current query only checks that a projection has added this attribute.
+    // This observer refuses to attach, so the query only learns that it feeds a projection.
     var projection =
         (QueryObserver)
             Proxy.newProxyInstance(
                 getClass().getClassLoader(),
                 new Class<?>[] {QueryObserver.class},
-                (proxy, method, arguments) -> method.invoke(this, arguments));
+                (proxy, method, arguments) ->
+                    method.getName().equals("attach")
+                        ? Boolean.FALSE
+                        : method.invoke(this, arguments));
 
     var firstRun =
         all(

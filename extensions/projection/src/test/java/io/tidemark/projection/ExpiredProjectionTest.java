@@ -9,7 +9,6 @@ import akka.actor.typed.ActorSystem;
 import akka.projection.ProjectionId;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
 import io.tidemark.cluster.internal.hosting.Readers;
-import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.Notebook;
 import io.tidemark.internal.readers.Registration;
@@ -18,7 +17,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -52,12 +50,6 @@ class ExpiredProjectionTest {
     eventually().until(() -> projections.hasStarted(id));
   }
 
-  private Set<String> awaitedReaders() {
-    return Services.of(Node.of(system)).standbys().status().stream()
-        .flatMap(it -> it.readerWaitRatios().keySet().stream())
-        .collect(Collectors.toSet());
-  }
-
   @Test
   void
       a_stopped_projection_fails_after_the_maximum_wait_until_it_is_resumed_but_an_idle_one_does_not() {
@@ -67,8 +59,8 @@ class ExpiredProjectionTest {
 
     Notebook.of(system, "Stopped|1", "", "").write("deleted").write("kept").deleteEventsTo(1);
 
-    eventually().until(this::awaitedReaders, Set.of("projection/Stopped")::equals);
-    eventually().until(this::awaitedReaders, Set::isEmpty);
+    eventually().until(stopped::awaitedReaders, Set.of("projection/Stopped")::equals);
+    eventually().until(stopped::awaitedReaders, Set::isEmpty);
     start(stopped, "Stopped");
     eventually()
         .until(stopped::failures, it -> it.contains("projection/Stopped has fallen behind"));

@@ -11,6 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.Done;
+import akka.NotUsed;
 import akka.actor.typed.ActorSystem;
 import akka.persistence.query.Offset;
 import akka.persistence.query.typed.EventEnvelope;
@@ -22,6 +23,7 @@ import akka.projection.RunningProjection;
 import akka.projection.RunningProjectionManagement;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
 import akka.projection.javadsl.ProjectionManagement;
+import akka.stream.javadsl.Source;
 import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.Notebook;
 import io.tidemark.entities.ReplicatedJournal;
@@ -43,6 +45,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
@@ -256,26 +259,141 @@ class RegisteredProjectionTest {
   }
 
   @Test
-  void an_instance_that_has_changed_to_a_finite_query_refuses_a_clearing_that_a_rollback_ignores() {
-    ProjectionId id = startAndCatchUp("Finite");
-    projections.stopAll();
-    entity("Finite|1").write("finite");
+  void a_projection_that_restarts_every_few_seconds_lets_compaction_pass_what_it_has_processed() {
+    ProjectionId id = startAndCatchUp("Restarted");
+    result(management.pause(id));
+    entity("Restarted|1").write("deleted").write("kept").deleteEventsTo(1);
+    eventually().until(() -> projections.awaitedReaders().contains("projection/Restarted"));
+
+    eventually()
+        .pollInterval(Duration.ofSeconds(1))
+        .until(
+            () -> {
+              result(management.pause(id));
+              result(management.resume(id));
+              return !projections.awaitedReaders().contains("projection/Restarted");
+            });
+  }
+
+  private Source<EventEnvelope<String>, NotUsed> currentEvents(String entityType, Offset start) {
+    return JournalQueries.get(system).currentEventsBySlices(entityType, 0, 1023, start);
+  }
+
+  private void startFinite(ProjectionId id, String entityType) {
     var provider =
         new QueryProvider<EventEnvelope<String>>(
-            stored ->
-                JournalQueries.get(system)
-                    .currentEventsBySlices("Finite", 0, 1023, stored.orElse(Offset.noOffset())),
+            stored -> currentEvents(entityType, stored.orElse(Offset.noOffset())),
             EventEnvelope::offset);
-    RunningProjection finite =
-        TidemarkProjection.atMostOnce(id, provider, () -> handler(it -> seen.add(it.event())))
-            .run(system);
-    eventually().until(() -> seen.contains("finite"));
+    projections.start(
+        TidemarkProjection.atMostOnce(id, provider, () -> handler(it -> seen.add(it.event()))));
+  }
 
-    Future<Done> cleared = ((RunningProjectionManagement<?>) finite).setOffset(Option.empty());
+  @Test
+  void a_finite_query_receives_purged_events_and_its_cleared_offset_applies_to_a_live_query() {
+    ProjectionId id = startAndCatchUp("Finite");
+    projections.stopAll();
+    entity("Finite|1").write("purged");
+    result(journal.purge("Finite|1"));
 
-    assertThatThrownBy(() -> result(FutureConverters.asJava(cleared)))
-        .hasMessageContaining("with a live query");
-    finite.stop();
+    startFinite(id, "Finite");
+    eventually().until(() -> seen.contains("purged"));
+    result(management.pause(id));
+    result(management.clearOffset(id));
+    projections.stopAll();
+    seen.clear();
+    start("Finite", "0", "Finite");
+    projections.awaitManageable(id);
+    result(management.resume(id));
+
+    eventually().until(() -> seen.contains("first"));
+  }
+
+  @Test
+  void the_offset_of_a_finite_query_is_refused_for_another_entity_type() {
+    entity("Retyped|1").write("a");
+    startFinite(ProjectionId.of("Retyped", "0"), "Retyped");
+    eventually().until(() -> seen.contains("a"));
+    projections.stopAll();
+
+    start("Retyped", "0", "Other");
+
+    eventually().until(projections::failures, it -> it.contains("so it would skip"));
+  }
+
+  @Test
+  void a_provider_that_catches_up_and_then_goes_live_delivers_a_failed_group_again() {
+    ProjectionId id = startAndCatchUp("CatchUp");
+    projections.stopAll();
+    entity("CatchUp|1").write("a").write("b");
+    var provider =
+        new QueryProvider<EventEnvelope<String>>(
+            stored -> {
+              AtomicReference<Offset> last = new AtomicReference<>(stored.orElseThrow());
+              return currentEvents("CatchUp", last.get())
+                  .map(
+                      envelope -> {
+                        last.set(envelope.offset());
+                        return envelope;
+                      })
+                  .concatLazy(
+                      Source.lazySource(
+                          () ->
+                              JournalQueries.get(system)
+                                  .<String>eventsBySlices("CatchUp", 0, 1023, last.get())));
+            },
+            EventEnvelope::offset);
+    AtomicInteger attempts = new AtomicInteger();
+
+    projections.start(
+        TidemarkProjection.groupedWithin(
+                id,
+                provider,
+                () ->
+                    handler(
+                        group -> {
+                          if (attempts.incrementAndGet() == 1) {
+                            throw new IllegalStateException("the database is down");
+                          }
+                          group.forEach(it -> seen.add(it.event()));
+                        }))
+            .withRestartBackoff(SOON, SOON, 0));
+    eventually().until(() -> attempts.get() > 0);
+    entity("CatchUp|1").write("live");
+
+    eventually().until(() -> seen.contains("live"));
+    assertThat(seen).containsExactly("first", "a", "b", "live");
+  }
+
+  @Test
+  void an_instance_registers_again_after_another_one_has_saved_offsets_of_its_own_kind() {
+    List<String> idleEntities = twoIdsInSlices("Unwrapped", 512, 1023);
+    ProjectionId idle = start("Unwrapped", "high", "Unwrapped", 512, 1023);
+    eventually().until(() -> projections.hasStarted(idle));
+    entity(twoIdsInSlices("Unwrapped", 0, 511).get(0)).write("low");
+    var wrapping =
+        new QueryProvider<EventEnvelope<String>>(
+            stored ->
+                JournalQueries.get(system).eventsBySlices("Unwrapped", 0, 511, Offset.noOffset()),
+            envelope -> Offset.sequence(envelope.sequenceNr()));
+    projections.start(
+        TidemarkProjection.atMostOnce(
+            ProjectionId.of("Unwrapped", "low"),
+            wrapping,
+            () -> handler(it -> seen.add(it.event()))));
+    eventually().until(() -> seen.contains("low"));
+    projections.stopAll();
+
+    start("Unwrapped", "high", "Unwrapped", 512, 1023);
+    entity(idleEntities.get(0)).write("running");
+    eventually().until(() -> seen.contains("running"));
+    result(management.pause(idle));
+    entity(idleEntities.get(1)).write("purged");
+    result(journal.purge(idleEntities.get(1)));
+    entity(idleEntities.get(1)).write("last");
+    result(management.resume(idle));
+
+    eventually().until(() -> seen.contains("last"));
+    assertThat(seen).contains("purged");
   }
 
   @Test

@@ -13,6 +13,8 @@ import akka.projection.ProjectionBehavior;
 import akka.projection.ProjectionId;
 import akka.projection.javadsl.Handler;
 import akka.projection.javadsl.ProjectionManagement;
+import io.tidemark.cluster.internal.hosting.Services;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.projection.ProjectionOffsets;
 import io.tidemark.internal.entityjournal.JournalTopic;
@@ -24,9 +26,11 @@ import io.tidemark.internal.supervision.BackgroundFailures;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
@@ -102,6 +106,13 @@ final class RunningProjections {
             .record()
             .phase()
         != ProjectionRecord.Phase.NEW;
+  }
+
+  /** Returns the readers for which a deletion waits. */
+  Set<String> awaitedReaders() {
+    return Services.of(Node.of(system)).standbys().status().stream()
+        .flatMap(it -> it.readerWaitRatios().keySet().stream())
+        .collect(Collectors.toSet());
   }
 
   String failures() {

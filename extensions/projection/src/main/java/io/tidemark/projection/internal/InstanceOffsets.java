@@ -179,7 +179,7 @@ final class InstanceOffsets {
 
   /**
    * Replaces an offset that is not kept by partition. That is refused if the instance may go on to
-   * run a live query in which the change would be ignored, or would reach other slices.
+   * run a query in which the change would be ignored, or would reach other slices.
    */
   private CompletionStage<StoredProjection> replaceOwnOffset(
       ProjectionRecord instance, Optional<Object> offset) {
@@ -196,7 +196,7 @@ final class InstanceOffsets {
             records -> {
               if (awaitsSlices || records.stream().anyMatch(conflicts)) {
                 throw new IllegalArgumentException(
-                    "%s keeps its offset, because it has not started to read its slices or its tag with a live query. Change the offset after it has started"
+                    "%s keeps its offset, because it has not started to read its slices or its tag from the journal. Change the offset after it has started"
                         .formatted(id.describe()));
               }
               return takeOver(old -> withSerializedOffset(old, offset));

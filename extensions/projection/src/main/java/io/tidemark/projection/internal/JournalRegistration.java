@@ -16,6 +16,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
@@ -33,20 +34,28 @@ final class JournalRegistration {
   private final JournalStores journal;
   private final ReaderId reader;
   private final Query query;
+  private final CompletableFuture<Void> closed;
   private final Map<Integer, Long> knownLimits = new ConcurrentHashMap<>();
 
-  JournalRegistration(JournalStores journal, String name, Query query) {
+  JournalRegistration(
+      JournalStores journal, String name, Query query, CompletableFuture<Void> closed) {
     this.journal = journal;
     this.reader = query.readerId(name);
     this.query = query;
+    this.closed = closed;
   }
 
   /**
    * Registers the projection in all partitions, because the instances that read the other slices
    * may start much later. The stage fails if a different projection has the same name.
+   *
+   * @param hasRun whether the instance has run with this query before. It then does not wait for
+   *     the responses, so that it can restart while a partition is down. It still sends the
+   *     requests, because another instance may have called {@link #stopTracking}
    */
-  CompletionStage<?> register() {
-    return sendToAllPartitions(query.partitions(), /* limit= */ 0);
+  CompletionStage<?> register(boolean hasRun) {
+    CompletionStage<?> registered = sendToAllPartitions(query.partitions(), /* limit= */ 0);
+    return hasRun ? CompletableFuture.completedFuture(null) : registered;
   }
 
   /** Lets compaction proceed, because the projection's offsets do not say what it has read. */
@@ -64,24 +73,26 @@ final class JournalRegistration {
   }
 
   /**
-   * Advances the limits periodically, until the result is cancelled. A projection that receives no
-   * events must do so too, or the deletions of other entities would wait for it.
+   * Advances the limits now and then periodically, until the instance stops. A projection that
+   * receives no events must do so too, or the deletions of other entities would wait for it.
    *
    * @param savedRecords returns the records with the instance's saved positions
    */
-  Cancellable followSavedOffsets(Supplier<List<StoredProjection>> savedRecords) {
+  void followSavedOffsets(Supplier<List<StoredProjection>> savedRecords) {
     ActorSystem<?> system = journal.system();
     Duration maxWait = system.settings().config().getDuration(ReaderRegistry.MAX_WAIT_SETTING);
     Duration interval = Collections.min(List.of(MAX_UPDATE_INTERVAL, maxWait.dividedBy(10)));
     // A failed update is simply left to the next one.
     Runnable update = () -> savedRecords.get().forEach(this::advanceLimits);
-    return system
-        .scheduler()
-        .scheduleWithFixedDelay(
-            Duration.ZERO,
-            interval,
-            FatalFailureMonitor.get(system).failNodeOnError(update),
-            system.executionContext());
+    Cancellable timer =
+        system
+            .scheduler()
+            .scheduleWithFixedDelay(
+                Duration.ZERO,
+                interval,
+                FatalFailureMonitor.get(system).failNodeOnError(update),
+                system.executionContext());
+    closed.thenRun(timer::cancel);
   }
 
   private void advanceLimits(StoredProjection saved) {
@@ -91,7 +102,7 @@ final class JournalRegistration {
           .call(
               started ->
                   new ProjectionBacklog(started.partitions())
-                      .advanceLimit(saved, partition, knownLimit))
+                      .advanceLimit(saved, partition, knownLimit, closed::isDone))
           .thenAccept(limit -> knownLimits.merge(partition, limit, Math::max));
     }
   }

@@ -72,7 +72,7 @@ final class OffsetWriter implements QueryObserver {
   /** The registration for that query, or null until the query has started. */
   private volatile @Nullable JournalRegistration registration;
 
-  /** The progress of the query's latest run. A provider can restart its query. */
+  /** The progress since the query last began at the saved positions. */
   private volatile UnemittedProgress progress = new UnemittedProgress();
 
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
@@ -196,23 +196,43 @@ final class OffsetWriter implements QueryObserver {
       Query startingQuery,
       Offset requested,
       Function<Offset, CompletionStage<Offset>> resolve) {
-    // A query that the provider restarts may ask for an offset that the handler has not reached,
-    // so only the first query can choose its start.
-    Optional<?> given = query == null ? startOffset : startOffset.map(stored -> requested);
-    QueryStart start = new QueryStart(offsets, migratedProgress, requested, given, resolve);
+    // A later query may begin at an offset that the handler has not reached, so only the start of
+    // the first query is stored. Unless a later query continues exactly where the previous one has
+    // ended, it begins at the saved positions.
+    boolean isContinuation = progress.isLastEmitted(requested);
+    if (!isContinuation) {
+      progress = new UnemittedProgress();
+    }
     return runInOrder(
         () -> {
-          validateQuery(startingQuery);
-          return requireJournalOpen(journal, startingQuery)
-              .thenCompose(done -> register(journal, startingQuery))
-              .thenCompose(done -> storeStartPositions(startingQuery, start))
-              .thenApply(
-                  records -> {
-                    query = startingQuery;
-                    offsets.markQueryStarted();
-                    return offsets.offsetAtPositionsOf(records, startingQuery);
-                  });
+          if (query == null) {
+            var start = new QueryStart(offsets, migratedProgress, requested, startOffset, resolve);
+            return startFirstQuery(journal, startingQuery, start);
+          }
+          List<ProjectionRecord> saved =
+              trackingRecords().stream().map(StoredProjection::record).toList();
+          return CompletableFuture.completedFuture(
+              isContinuation ? requested : offsets.offsetAtPositionsOf(saved, startingQuery));
         });
+  }
+
+  /** Registers the instance, stores where its query begins, and returns that offset. */
+  private CompletionStage<Offset> startFirstQuery(
+      JournalStores journal, Query startingQuery, QueryStart start) {
+    validateQuery(startingQuery);
+    var reader = new JournalRegistration(journal, offsets.id.name(), startingQuery, closed);
+    boolean hasRun = instanceRecord().source().equals(startingQuery);
+    return requireJournalOpen(journal, startingQuery)
+        .thenCompose(done -> reader.register(hasRun))
+        .thenCompose(done -> storeStartPositions(startingQuery, start))
+        .thenApply(
+            records -> {
+              query = startingQuery;
+              registration = reader;
+              reader.followSavedOffsets(this::trackingRecords);
+              offsets.markQueryStarted();
+              return offsets.offsetAtPositionsOf(records, startingQuery);
+            });
   }
 
   /**
@@ -253,25 +273,6 @@ final class OffsetWriter implements QueryObserver {
   }
 
   /**
-   * Registers the instance in the journal, and starts to advance its compaction limits. An instance
-   * that has run with this query is registered already, so it can restart while a partition is
-   * down.
-   */
-  private CompletionStage<?> register(JournalStores journal, Query startingQuery) {
-    if (registration != null) {
-      return CompletableFuture.completedFuture(null);
-    }
-    var created = new JournalRegistration(journal, offsets.id.name(), startingQuery);
-    boolean hasRun = instanceRecord().source().equals(startingQuery);
-    return (hasRun ? CompletableFuture.completedFuture(null) : created.register())
-        .thenRun(
-            () -> {
-              registration = created;
-              closed.thenRun(created.followSavedOffsets(this::trackingRecords)::cancel);
-            });
-  }
-
-  /**
    * Stores where the query begins in each partition, and returns the records with those positions.
    */
   private CompletionStage<List<ProjectionRecord>> storeStartPositions(
@@ -304,8 +305,8 @@ final class OffsetWriter implements QueryObserver {
   }
 
   /**
-   * Applies an offset that an operator or a finite query has stored before this journal's query was
-   * known. It never replaces progress, and never reaches slices that the instance has gained.
+   * Applies an offset that an operator has stored before this journal's query was known. It never
+   * replaces progress, and never reaches slices that the instance has gained.
    */
   private ProjectionRecord withOffsetOfInstance(ProjectionRecord record, Query startingQuery) {
     ProjectionRecord instance = instanceRecord();
@@ -320,7 +321,6 @@ final class OffsetWriter implements QueryObserver {
 
   @Override
   public <T> Flow<ObservedElement<T>, T, ?> observeElements() {
-    progress = new UnemittedProgress();
     SharedKillSwitch queryEnd = KillSwitches.shared("query");
     return Flow.fromGraph(queryEnd.<ObservedElement<T>>flow())
         .mapConcat(observed -> observe(observed, queryEnd));

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Lets a projection's offset store take part in the live query that feeds the projection.
+ * Lets a projection's offset store take part in the query that feeds the projection.
  *
  * <p>Akka's source providers hide their query, but the offset store must know it, in order to keep
  * an offset for each partition and to measure the lag. The store therefore adds this stream

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
 /**
@@ -120,9 +121,11 @@ public record ProjectionBacklog(JournalPartitions journal) {
    * the end of the log. Returns the limit that the next call should pass.
    *
    * @param knownLimit a lower bound of the present limit
+   * @param isOutdated whether the offset may have been cleared during the scan for that event, in
+   *     which case the limit stays
    */
   public CompletionStage<Long> advanceLimit(
-      StoredProjection projection, int partition, long knownLimit) {
+      StoredProjection projection, int partition, long knownLimit, BooleanSupplier isOutdated) {
     ReaderId reader = queryOf(projection).orElseThrow().readerId(projection.id().name());
     return scanToFirstEvent(projection, partition, entry -> true)
         .thenCompose(
@@ -134,7 +137,8 @@ public record ProjectionBacklog(JournalPartitions journal) {
                       .findFirst()
                       .orElse(page.next().offset());
               // The command appends records itself, so it must not be sent to an idle partition.
-              if (page.diverges() || limit <= knownLimit || page.lastEntry() < knownLimit) {
+              boolean isIdle = limit <= knownLimit || page.lastEntry() < knownLimit;
+              if (page.diverges() || isIdle || isOutdated.getAsBoolean()) {
                 return CompletableFuture.completedFuture(knownLimit);
               }
               return journal
