@@ -61,7 +61,7 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
             (materializer, attributes) ->
                 attributes
                     .getAttribute(QueryObserver.class)
-                    .filter(observer -> observer.attach(description()))
+                    .filter(QueryObserver::attach)
                     .map(observer -> observedSource(observer, converterFactory))
                     .orElse(unobserved))
         .mapMaterializedValue(started -> NotUsed.getInstance());

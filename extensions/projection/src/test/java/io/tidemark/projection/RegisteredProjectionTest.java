@@ -321,7 +321,7 @@ class RegisteredProjectionTest {
   }
 
   @Test
-  void a_provider_that_catches_up_and_then_goes_live_delivers_a_failed_group_again() {
+  void a_provider_that_catches_up_and_then_starts_a_second_query_fails_but_skips_no_event() {
     ProjectionId id = startAndCatchUp("CatchUp");
     projections.stopAll();
     entity("CatchUp|1").write("a").write("b");
@@ -357,11 +357,16 @@ class RegisteredProjectionTest {
                           group.forEach(it -> seen.add(it.event()));
                         }))
             .withRestartBackoff(SOON, SOON, 0));
-    eventually().until(() -> attempts.get() > 0);
-    entity("CatchUp|1").write("live");
+    eventually().until(() -> attempts.get() > 1);
 
+    eventually()
+        .until(
+            () -> {
+              entity("CatchUp|1").write("live");
+              return projections.failures().contains("has started a second query");
+            });
     eventually().until(() -> seen.contains("live"));
-    assertThat(seen).containsExactly("first", "a", "b", "live");
+    assertThat(seen).containsSubsequence("first", "a", "b", "live");
   }
 
   @Test

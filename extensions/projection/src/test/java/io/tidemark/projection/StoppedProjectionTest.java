@@ -233,36 +233,56 @@ class StoppedProjectionTest {
   }
 
   @Test
-  void a_provider_that_ignores_its_stored_offset_starts_where_it_asks_to() {
-    write("Cached", "a", "b");
-    SourceProvider<Offset, EventEnvelope<String>> events = eventsOf("Cached");
-    var fromTheBeginning =
-        new SourceProvider<Offset, EventEnvelope<String>>() {
+  void a_provider_that_does_not_pass_its_stored_offset_to_its_query_is_refused() {
+    write("Ignoring", "a");
+    var ignoring =
+        new QueryProvider<EventEnvelope<String>>(
+            stored ->
+                JournalQueries.get(system).eventsBySlices("Ignoring", 0, 1023, Offset.noOffset()),
+            EventEnvelope::offset);
+    var projection =
+        TidemarkProjection.atMostOnce(
+            idOf("Ignoring"), ignoring, () -> handler(it -> seen.add(it.event())));
+    projections.start(projection);
+    eventually().until(() -> seen.contains("a"));
+    projections.stopAll();
+
+    projections.start(projection);
+
+    eventually().until(projections::failures, it -> it.contains("does not pass the stored offset"));
+    assertEquals(List.of("a"), seen);
+  }
+
+  @Test
+  void a_provider_that_asks_for_its_offset_before_each_poll_receives_the_last_saved_one() {
+    var polling =
+        new SourceProvider<Long, Long>() {
           @Override
-          public CompletionStage<Source<EventEnvelope<String>, NotUsed>> source(
-              Supplier<CompletionStage<Optional<Offset>>> stored) {
-            return events.source(() -> CompletableFuture.completedFuture(Optional.empty()));
+          public CompletionStage<Source<Long, NotUsed>> source(
+              Supplier<CompletionStage<Optional<Long>>> stored) {
+            return CompletableFuture.completedFuture(
+                Source.repeat("poll")
+                    .throttle(1, Duration.ofMillis(20))
+                    .mapAsync(1, poll -> stored.get())
+                    .map(last -> last.orElse(0L) + 1));
           }
 
           @Override
-          public Offset extractOffset(EventEnvelope<String> envelope) {
-            return envelope.offset();
+          public Long extractOffset(Long element) {
+            return element;
           }
 
           @Override
-          public long extractCreationTime(EventEnvelope<String> envelope) {
-            return envelope.timestamp();
+          public long extractCreationTime(Long element) {
+            return 0;
           }
         };
 
-    for (int start = 0; start < 2; start++) {
-      seen.clear();
-      projections.start(
-          TidemarkProjection.atLeastOnce(
-              idOf("Cached"), fromTheBeginning, () -> handler(it -> seen.add(it.event()))));
-      eventually().until(() -> seen, List.of("a", "b")::equals);
-      projections.stopAll();
-    }
+    projections.start(
+        TidemarkProjection.atMostOnce(
+            idOf("Polling"), polling, () -> handler(it -> seen.add("element " + it))));
+
+    eventually().until(() -> seen.contains("element 3"));
   }
 
   @Test

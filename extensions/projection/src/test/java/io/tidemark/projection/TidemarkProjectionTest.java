@@ -509,7 +509,7 @@ class TidemarkProjectionTest {
   }
 
   @Test
-  void a_provider_that_restarts_its_query_continues_at_the_stored_offset() {
+  void a_provider_that_restarts_its_query_at_a_later_time_skips_no_event() {
     RestartSettings backoff = RestartSettings.create(SOON, SOON, 0);
     AtomicInteger queries = new AtomicInteger();
     SourceProvider<Offset, EventEnvelope<String>> restarting =
@@ -518,8 +518,8 @@ class TidemarkProjectionTest {
                 RestartSource.onFailuresWithBackoff(
                     backoff,
                     () -> {
-                      boolean fails = queries.incrementAndGet() == 1;
                       Offset start = stored.orElse(Offset.timestamp(Instant.now()));
+                      boolean fails = queries.incrementAndGet() == 1;
                       return JournalQueries.get(system)
                           .<String>eventsBySlices("Restarting", 0, 1023, start)
                           .map(
@@ -537,8 +537,11 @@ class TidemarkProjectionTest {
     eventually().until(() -> projections.hasStarted(id));
 
     entity("Restarting|1").write("a");
+    eventually().until(() -> queries.get() == 2);
+    nextMillisecond();
+    entity("Restarting|1").write("b");
 
-    assertSeenOnceStopped(List.of("a"));
+    assertSeenOnceStopped(List.of("a", "b"));
   }
 
   @Test

@@ -30,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -54,7 +54,13 @@ final class OffsetWriter implements QueryObserver {
   private final InstanceOffsets offsets;
   private final OffsetOwnership ownership;
   private final PerEntitySequencer writeSequencer = new PerEntitySequencer();
-  private final AtomicReference<Query> attachedQuery = new AtomicReference<>();
+  private final UnemittedProgress progress = new UnemittedProgress();
+
+  /** How many queries the provider has started, plus one if it has emitted another element. */
+  private final AtomicInteger sourceCount = new AtomicInteger();
+
+  /** Whether the source of the provider's next element has been counted. */
+  private volatile boolean isSourceCounted;
 
   /** The records that this writer has taken over, as it has last written them. */
   private final Map<ProjectionRecordId, StoredProjection> ownedRecords = new ConcurrentHashMap<>();
@@ -64,16 +70,14 @@ final class OffsetWriter implements QueryObserver {
    */
   private volatile ProjectionRecord migratedProgress = ProjectionRecord.NEW;
 
-  private volatile Optional<Object> startOffset = Optional.empty();
+  /** The stored offset that the source provider receives. */
+  private volatile Optional<Object> providerOffset = Optional.empty();
 
   /** The journal query that feeds the projection, or null until such a query has started. */
   private volatile @Nullable Query query;
 
   /** The registration for that query, or null until the query has started. */
   private volatile @Nullable JournalRegistration registration;
-
-  /** The progress since the query last began at the saved positions. */
-  private volatile UnemittedProgress progress = new UnemittedProgress();
 
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
@@ -95,7 +99,7 @@ final class OffsetWriter implements QueryObserver {
         .thenCompose(offsets::readOffsetForProvider)
         .thenApply(
             offset -> {
-              startOffset = offset.filter(this::mayPassToProvider);
+              providerOffset = offset.filter(this::mayPassToProvider);
               return instanceRecord().isPaused();
             });
   }
@@ -159,8 +163,8 @@ final class OffsetWriter implements QueryObserver {
   }
 
   /** Returns the offset for the source provider, once {@link #open} has completed. */
-  Optional<Object> startOffset() {
-    return startOffset;
+  Optional<Object> providerOffset() {
+    return providerOffset;
   }
 
   /**
@@ -177,62 +181,55 @@ final class OffsetWriter implements QueryObserver {
   }
 
   @Override
-  public boolean attach(Query candidate) {
+  public boolean attach() {
     // A provider with offsets of its own kind may combine several queries in any way.
     boolean hasOwnOffsets =
         instanceRecord().phase() == Phase.SAVED
             && !instanceRecord().offset().isEmpty()
-            && !(startOffset.orElse(null) instanceof JournalOffset);
-    if (hasOwnOffsets) {
-      return false;
-    }
-    // A provider that restarts its query must again continue from the stored positions.
-    return attachedQuery.compareAndSet(null, candidate) || candidate.equals(attachedQuery.get());
+            && !(providerOffset.orElse(null) instanceof JournalOffset);
+    return !hasOwnOffsets && sourceCount.incrementAndGet() == 1;
   }
 
+  /**
+   * Rejects an element with an offset of the journal if the provider combines several sources. The
+   * positions of one query would then not say which events the handler has processed.
+   */
+  void requireSingleSource(Object offset) {
+    if (!isSourceCounted) {
+      isSourceCounted = true;
+      sourceCount.incrementAndGet();
+    }
+    if (sourceCount.get() > 1 && offset instanceof JournalOffset) {
+      throw new IllegalStateException(
+          "%s could skip events, because its source provider has started a second query, or adds events from elsewhere. Let the provider return one query by tag or by slices, and run other queries with their own runWith"
+              .formatted(offsets.id.describe()));
+    }
+  }
+
+  /** Registers the instance, stores where its query begins, and returns that offset. */
   @Override
   public CompletionStage<Offset> determineStartOffset(
       JournalStores journal,
       Query startingQuery,
       Offset requested,
       Function<Offset, CompletionStage<Offset>> resolve) {
-    // A later query may begin at an offset that the handler has not reached, so only the start of
-    // the first query is stored. Unless a later query continues exactly where the previous one has
-    // ended, it begins at the saved positions.
-    boolean isContinuation = progress.isLastEmitted(requested);
-    if (!isContinuation) {
-      progress = new UnemittedProgress();
-    }
+    var start = new QueryStart(offsets, migratedProgress, requested, providerOffset, resolve);
+    var reader = new JournalRegistration(journal, offsets.id.name(), startingQuery, closed);
     return runInOrder(
         () -> {
-          if (query == null) {
-            var start = new QueryStart(offsets, migratedProgress, requested, startOffset, resolve);
-            return startFirstQuery(journal, startingQuery, start);
-          }
-          List<ProjectionRecord> saved =
-              trackingRecords().stream().map(StoredProjection::record).toList();
-          return CompletableFuture.completedFuture(
-              isContinuation ? requested : offsets.offsetAtPositionsOf(saved, startingQuery));
+          validateQuery(startingQuery);
+          return requireJournalOpen(journal, startingQuery)
+              .thenCompose(done -> reader.register(instanceRecord().source().equals(startingQuery)))
+              .thenCompose(done -> storeStartPositions(startingQuery, start))
+              .thenApply(
+                  records -> {
+                    query = startingQuery;
+                    registration = reader;
+                    reader.followSavedOffsets(this::trackingRecords);
+                    offsets.markQueryStarted();
+                    return offsets.offsetAtPositionsOf(records, startingQuery);
+                  });
         });
-  }
-
-  /** Registers the instance, stores where its query begins, and returns that offset. */
-  private CompletionStage<Offset> startFirstQuery(
-      JournalStores journal, Query startingQuery, QueryStart start) {
-    validateQuery(startingQuery);
-    var reader = new JournalRegistration(journal, offsets.id.name(), startingQuery, closed);
-    boolean hasRun = instanceRecord().source().equals(startingQuery);
-    return requireJournalOpen(journal, startingQuery)
-        .thenCompose(done -> reader.register(hasRun))
-        .thenCompose(done -> storeStartPositions(startingQuery, start))
-        .thenApply(
-            records -> {
-              query = startingQuery;
-              registration = reader;
-              reader.followSavedOffsets(this::trackingRecords);
-              offsets.markQueryStarted();
-              return offsets.offsetAtPositionsOf(records, startingQuery);
-            });
   }
 
   /**
@@ -250,7 +247,7 @@ final class OffsetWriter implements QueryObserver {
                   startingQuery.journal().topic(),
                   startingQuery.journal().partitions()));
     }
-    if (startOffset.orElse(null) instanceof JournalOffset
+    if (providerOffset.orElse(null) instanceof JournalOffset
         && instanceRecord().source() instanceof Query previousQuery
         && !previousQuery.selectsSameAs(startingQuery)) {
       throw new IllegalArgumentException(
@@ -329,6 +326,7 @@ final class OffsetWriter implements QueryObserver {
   private <T> List<T> observe(ObservedElement<T> observed, SharedKillSwitch queryEnd) {
     T element = observed.element();
     if (element != null) {
+      isSourceCounted = true;
       progress.recordEmitted(observed.offset());
       return List.of(element);
     }
@@ -364,12 +362,14 @@ final class OffsetWriter implements QueryObserver {
   /** Saves the offset of an element that the projection has processed. */
   CompletionStage<Void> save(Object offset) {
     return runInOrder(
-        () -> {
-          if (query != null && offset instanceof JournalOffset processed) {
-            return savePositions(progress.recordProcessed(processed), /* isAfterElement= */ true);
-          }
-          return saveSerialized(offset);
-        });
+            () -> {
+              if (query != null && offset instanceof JournalOffset processed) {
+                return savePositions(
+                    progress.recordProcessed(processed), /* isAfterElement= */ true);
+              }
+              return saveSerialized(offset);
+            })
+        .thenRun(() -> providerOffset = Optional.of(offset));
   }
 
   /**

@@ -59,7 +59,16 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
                 source -> {
                   // Akka asks for the source once the handler has started.
                   reporter.setStarting(false);
-                  return source.addAttributes(Attributes.apply(writer));
+                  return source
+                      .asJava()
+                      .addAttributes(Attributes.apply(writer))
+                      .map(
+                          element -> {
+                            writer.requireSingleSource(
+                                projection.provider().extractOffset(element));
+                            return element;
+                          })
+                      .asScala();
                 },
                 system.executionContext()),
         projection.offsetStrategy(),
@@ -119,7 +128,7 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
   @Override
   @SuppressWarnings("unchecked")
   public Future<Option<O>> readOffsets() {
-    return Future.successful((Option<O>) OptionConverters.toScala(writer.startOffset()));
+    return Future.successful((Option<O>) OptionConverters.toScala(writer.providerOffset()));
   }
 
   @Override

@@ -19,10 +19,10 @@ import java.util.function.Function;
  * ProjectionRecord} tracks.
  *
  * <p>After the ranges of slices have changed, the partitions of one instance can have different
- * histories, which a single offset cannot express. For each record, the first of these applies: an
- * offset that the source provider asks for instead of the offset that it was given, the record's
- * own positions, the offset that an operator has set, the positions that a journal migration has
- * carried over, and the offset that the source provider asks for.
+ * histories, which a single offset cannot express. For each record, the first of these applies: the
+ * record's own positions, the offset that an operator has set, the positions that a journal
+ * migration has carried over, and the offset that the source provider asks for. A provider that was
+ * given an offset must ask for that one.
  */
 final class QueryStart {
   private final InstanceOffsets offsets;
@@ -62,7 +62,9 @@ final class QueryStart {
    */
   CompletionStage<ProjectionRecord> withStartPositions(ProjectionRecord record, Query query) {
     if (record.phase() != Phase.RESET && !given.map(requested::equals).orElse(true)) {
-      return startAt(requested, Phase.SAVED, record.withSource(query), query);
+      throw new IllegalArgumentException(
+          "%s could skip events, because its source provider does not pass the stored offset to its query. To continue elsewhere, use ProjectionManagement.updateOffset"
+              .formatted(offsets.id.describe()));
     }
     if (record.source().equals(query) && !record.positions().isEmpty()) {
       return CompletableFuture.completedFuture(record);
@@ -89,11 +91,7 @@ final class QueryStart {
     }
     Offset start =
         (Offset) offsets.serializer.deserialize(record.offset()).orElse(defaultStartOf(record));
-    return startAt(start, record.offset().isEmpty() ? Phase.STARTED : Phase.SAVED, current, query);
-  }
-
-  private CompletionStage<ProjectionRecord> startAt(
-      Offset start, Phase phase, ProjectionRecord current, Query query) {
+    Phase phase = record.offset().isEmpty() ? Phase.STARTED : Phase.SAVED;
     return resolved
         .computeIfAbsent(start, resolve)
         .thenApply(

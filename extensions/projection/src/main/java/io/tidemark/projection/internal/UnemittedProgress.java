@@ -19,8 +19,6 @@ final class UnemittedProgress {
   /** The offset of the last emitted element, until the projection has processed that element. */
   private @Nullable Offset unprocessedOffset;
 
-  private @Nullable Offset lastEmittedOffset;
-
   /** How far the query has advanced since its last element, until that offset is released. */
   private @Nullable Offset unemittedOffset;
 
@@ -30,12 +28,7 @@ final class UnemittedProgress {
    */
   synchronized void recordEmitted(Offset offset) {
     unprocessedOffset = offset;
-    lastEmittedOffset = offset;
     unemittedOffset = null;
-  }
-
-  synchronized boolean isLastEmitted(Offset offset) {
-    return offset.equals(lastEmittedOffset);
   }
 
   /**

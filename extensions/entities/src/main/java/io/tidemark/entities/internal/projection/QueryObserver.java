@@ -21,7 +21,7 @@ public interface QueryObserver extends Attributes.Attribute {
    * Offers a query to the observer, and returns whether the observer follows it. If not, the query
    * calls no other method.
    */
-  boolean attach(Query query);
+  boolean attach();
 
   /** Returns the name of the projection, under which the query reads the journal. */
   String projectionName();
