@@ -44,6 +44,7 @@ public final class BudgetCommand implements Callable<Integer> {
   private static final String IDLE = "idle";
   private static final String SIZE = "size";
   private static final int IDLE_PARTITIONS = 30;
+  private static final int IDLE_SECONDS = 60;
   private static final int BACKGROUND_SECONDS = 2;
 
   /** Lets the compaction of earlier workloads finish first. Compaction passes are 10 s apart. */
@@ -58,12 +59,6 @@ public final class BudgetCommand implements Callable<Integer> {
       description = "The workloads to run, for example lone,batches (default: all).")
   private List<String> names;
 
-  @Option(
-      names = "--idle-seconds",
-      paramLabel = "S",
-      description = "The idle minute is computed from this time (default: ${DEFAULT-VALUE}).")
-  private int idleSeconds = 60;
-
   private final List<BudgetWorkload> workloads = BudgetWorkloads.all();
   private CostBudget budget;
 
@@ -74,7 +69,6 @@ public final class BudgetCommand implements Callable<Integer> {
     known.add(IDLE);
     known.add(SIZE);
     names = cluster.choose("--works", names, known);
-    cluster.require("--idle-seconds", idleSeconds, 1, 3_600);
     cluster.require(Files.exists(Path.of("/proc/self/io")), "it needs Linux's /proc/self/io");
     cluster.require(
         JvmCounters.countsAllocations(),
@@ -125,8 +119,8 @@ public final class BudgetCommand implements Callable<Integer> {
       // This takes so long that the first cluster settles meanwhile.
       bench.runBesideWithFastFailover(
           cluster, BudgetCommand::jvmOptions, it -> measureWithFastFailover(it, figures));
-      bench.progress().printMessage("idle for " + idleSeconds + " s");
-      Reading idle = meter.measure(() -> rest(bench, idleSeconds));
+      bench.progress().printMessage("idle for " + IDLE_SECONDS + " s");
+      Reading idle = meter.measure(() -> rest(bench, IDLE_SECONDS));
       for (CostMetric count : CostMetric.USUAL) {
         add(budget, figures, IDLE, count, 60 * idle.perSecond(count));
       }

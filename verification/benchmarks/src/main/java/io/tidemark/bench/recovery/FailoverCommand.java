@@ -32,7 +32,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "failover",
     description = {
-      "Writes at a fixed rate, kills a node with SIGKILL, restarts it after --down seconds, waits"
+      "Writes at a fixed rate, kills a node with SIGKILL, restarts it after 5 seconds, waits"
           + " until all replicas are in sync, and does it again. A gap is the longest time in which"
           + " a partition had no record acknowledged, from the kill on. At the end everything is"
           + " read back: each acknowledged record must be there once.",
@@ -43,7 +43,8 @@ public final class FailoverCommand implements Callable<Integer> {
   private static final String TOPIC = "failover";
   private static final int MAX_RATE = 100_000;
   private static final int MAX_KILLS = 200;
-  private static final int MAX_DOWN = 600;
+  private static final int MAX_WARMUP_SECONDS = 600;
+  private static final int DOWN_SECONDS = 5;
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long RESUMED_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -94,12 +95,6 @@ public final class FailoverCommand implements Callable<Integer> {
   private int kills = 5;
 
   @Option(
-      names = "--down",
-      paramLabel = "S",
-      description = "How long the node stays down, in seconds (default: ${DEFAULT-VALUE}).")
-  private int down = 5;
-
-  @Option(
       names = "--rate",
       paramLabel = "N",
       description = "Records a second, to all partitions together (default: ${DEFAULT-VALUE}).")
@@ -121,14 +116,13 @@ public final class FailoverCommand implements Callable<Integer> {
         List.of("leader", "controller", "both").contains(kill),
         "--kill " + kill + "; allowed: leader, controller, both");
     cluster.require("--kills", kills, 1, MAX_KILLS);
-    cluster.require("--down", down, 1, MAX_DOWN);
     cluster.require("--rate", rate, 1, MAX_RATE);
-    cluster.require("--warmup", warmup, 0, MAX_DOWN);
+    cluster.require("--warmup", warmup, 0, MAX_WARMUP_SECONDS);
     victim = Victim.valueOf(kill.toUpperCase(Locale.ROOT));
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("kill", kill);
     parameters.put("kills", kills);
-    parameters.put("down", down);
+    parameters.put("down", DOWN_SECONDS);
     parameters.put("rate", rate);
     load.addTo(parameters);
     cluster.addTo(parameters);
@@ -185,7 +179,7 @@ public final class FailoverCommand implements Callable<Integer> {
     tally.gaps().begin();
     long killedAt = System.nanoTime();
     bench.nodes().kill(dying);
-    bench.pauseUntil(killedAt + TimeUnit.SECONDS.toNanos(down));
+    bench.pauseUntil(killedAt + TimeUnit.SECONDS.toNanos(DOWN_SECONDS));
     while (tally.gaps().open(System.nanoTime()) > RESUMED_NANOS) {
       if (System.nanoTime() - killedAt > TIMEOUT_NANOS) {
         throw new IllegalStateException(
