@@ -69,6 +69,7 @@ final class TrainingRun {
     while (Instant.now().isBefore(DEADLINE)) {
       HttpURLConnection request = (HttpURLConnection) uri.toURL().openConnection();
       request.setRequestMethod(method);
+      request.setReadTimeout((int) Duration.ofMinutes(5).toMillis());
       if (request.getResponseCode() == HttpURLConnection.HTTP_OK) {
         return;
       }
