@@ -370,6 +370,39 @@ class RegisteredProjectionTest {
   }
 
   @Test
+  void a_provider_that_runs_its_query_separately_is_refused() {
+    entity("Separate|1").write("a");
+    var provider =
+        new QueryProvider<EventEnvelope<String>>(
+            stored -> currentEvents("Separate", Offset.noOffset()).preMaterialize(system).second(),
+            EventEnvelope::offset);
+
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+            ProjectionId.of("Separate", "0"), provider, () -> handler(it -> seen.add(it.event()))));
+
+    eventually().until(projections::failures, it -> it.contains("runs its query separately"));
+    assertThat(seen).isEmpty();
+  }
+
+  @Test
+  void a_later_start_from_which_nothing_was_processed_does_not_apply_to_the_next_provider() {
+    entity("Corrected|1").write("old");
+    ProjectionId id = ProjectionId.of("Corrected", "0");
+    Offset later = Offset.timestamp(Instant.now().plusSeconds(60));
+    var provider =
+        new QueryProvider<EventEnvelope<String>>(
+            stored -> currentEvents("Corrected", later), EventEnvelope::offset);
+    projections.start(TidemarkProjection.atLeastOnce(id, provider, () -> handler(it -> {})));
+    eventually().until(() -> projections.hasStarted(id));
+    projections.stopAll();
+
+    start("Corrected", "0", "Corrected");
+
+    eventually().until(() -> seen.contains("old"));
+  }
+
+  @Test
   void an_instance_registers_again_after_another_one_has_saved_offsets_of_its_own_kind() {
     List<String> idleEntities = twoIdsInSlices("Unwrapped", 512, 1023);
     ProjectionId idle = start("Unwrapped", "high", "Unwrapped", 512, 1023);

@@ -30,7 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
@@ -55,12 +55,11 @@ final class OffsetWriter implements QueryObserver {
   private final OffsetOwnership ownership;
   private final PerEntitySequencer writeSequencer = new PerEntitySequencer();
   private final UnemittedProgress progress = new UnemittedProgress();
+  private final AtomicBoolean hasQuery = new AtomicBoolean();
+  private volatile boolean hasQueryEmitted;
 
-  /** How many queries the provider has started, plus one if it has emitted another element. */
-  private final AtomicInteger sourceCount = new AtomicInteger();
-
-  /** Whether the source of the provider's next element has been counted. */
-  private volatile boolean isSourceCounted;
+  /** Whether the provider has started an untracked query, or has emitted its own kind of offset. */
+  private volatile boolean isMixed;
 
   /** The records that this writer has taken over, as it has last written them. */
   private final Map<ProjectionRecordId, StoredProjection> ownedRecords = new ConcurrentHashMap<>();
@@ -182,26 +181,25 @@ final class OffsetWriter implements QueryObserver {
 
   @Override
   public boolean attach() {
-    // A provider with offsets of its own kind may combine several queries in any way.
     boolean hasOwnOffsets =
-        instanceRecord().phase() == Phase.SAVED
-            && !instanceRecord().offset().isEmpty()
-            && !(providerOffset.orElse(null) instanceof JournalOffset);
-    return !hasOwnOffsets && sourceCount.incrementAndGet() == 1;
+        instanceRecord().phase() == Phase.SAVED && !instanceRecord().offset().isEmpty();
+    if (hasOwnOffsets || hasQuery.getAndSet(true)) {
+      isMixed = true;
+      return false;
+    }
+    return true;
   }
 
   /**
-   * Rejects an element with an offset of the journal if the provider combines several sources. The
-   * positions of one query would then not say which events the handler has processed.
+   * Rejects an element with an offset of the journal, unless the tracked query is the provider's
+   * only source. A provider with offsets of its own kind may combine queries in any way.
    */
-  void requireSingleSource(Object offset) {
-    if (!isSourceCounted) {
-      isSourceCounted = true;
-      sourceCount.incrementAndGet();
-    }
-    if (sourceCount.get() > 1 && offset instanceof JournalOffset) {
+  void requireTrackedSource(Object offset) {
+    if (!(offset instanceof JournalOffset)) {
+      isMixed = true;
+    } else if (isMixed || !hasQueryEmitted) {
       throw new IllegalStateException(
-          "%s could skip events, because its source provider has started a second query, or adds events from elsewhere. Let the provider return one query by tag or by slices, and run other queries with their own runWith"
+          "%s could skip events, because its source provider has started a second query, runs its query separately, or has used another kind of offset. Let the provider return one query by tag or by slices with that query's offsets, and clear a stored offset of another kind"
               .formatted(offsets.id.describe()));
     }
   }
@@ -326,7 +324,7 @@ final class OffsetWriter implements QueryObserver {
   private <T> List<T> observe(ObservedElement<T> observed, SharedKillSwitch queryEnd) {
     T element = observed.element();
     if (element != null) {
-      isSourceCounted = true;
+      hasQueryEmitted = true;
       progress.recordEmitted(observed.offset());
       return List.of(element);
     }
@@ -363,7 +361,7 @@ final class OffsetWriter implements QueryObserver {
   CompletionStage<Void> save(Object offset) {
     return runInOrder(
             () -> {
-              if (query != null && offset instanceof JournalOffset processed) {
+              if (offset instanceof JournalOffset processed) {
                 return savePositions(
                     progress.recordProcessed(processed), /* isAfterElement= */ true);
               }

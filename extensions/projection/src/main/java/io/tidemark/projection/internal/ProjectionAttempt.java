@@ -64,7 +64,7 @@ final class ProjectionAttempt<O, E> extends InternalProjectionState<O, E> {
                       .addAttributes(Attributes.apply(writer))
                       .map(
                           element -> {
-                            writer.requireSingleSource(
+                            writer.requireTrackedSource(
                                 projection.provider().extractOffset(element));
                             return element;
                           })

@@ -66,7 +66,9 @@ final class QueryStart {
           "%s could skip events, because its source provider does not pass the stored offset to its query. To continue elsewhere, use ProjectionManagement.updateOffset"
               .formatted(offsets.id.describe()));
     }
-    if (record.source().equals(query) && !record.positions().isEmpty()) {
+    // An earlier provider may have chosen a later start, from which nothing has been processed.
+    boolean startsAnew = record.phase() == Phase.STARTED && requested.equals(Offset.noOffset());
+    if (record.source().equals(query) && !record.positions().isEmpty() && !startsAnew) {
       return CompletableFuture.completedFuture(record);
     }
     ProjectionRecord current = record.withSource(query);
