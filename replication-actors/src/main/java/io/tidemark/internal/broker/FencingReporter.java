@@ -58,25 +58,17 @@ final class FencingReporter {
 
   private Optional<Report> reportOtherNodes(MetadataImage image) {
     List<Integer> before = running;
-    List<Integer> down = fencedNodes(image);
     running = runningNodes(image);
-    // Compare only the running nodes, so that a new node, which is briefly fenced after it
-    // registers, is not reported as down.
     if (running.equals(before)) {
       return Optional.empty();
     }
-    String suffix = down.isEmpty() ? "" : ", not running: " + down;
+    // A starting node is fenced too, but it has not gone down.
+    List<Integer> down = before.stream().filter(id -> !running.contains(id)).toList();
+    String suffix = down.isEmpty() ? "" : ", no longer running: " + down;
     return Optional.of(
         Report.logOnly(
             "%s of %s nodes are running%s"
                 .formatted(running.size(), expectedNodeCount(image), suffix)));
-  }
-
-  private static List<Integer> fencedNodes(MetadataImage image) {
-    return image.brokers().values().stream()
-        .filter(RegisteredBroker::fenced)
-        .map(RegisteredBroker::id)
-        .toList();
   }
 
   private static List<Integer> runningNodes(MetadataImage image) {

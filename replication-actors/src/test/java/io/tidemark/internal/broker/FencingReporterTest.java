@@ -47,7 +47,7 @@ class FencingReporterTest {
     apply(new BrokerFenced(3, other, false));
 
     assertEquals(
-        Optional.of("2 of 3 nodes are running, not running: [3]"),
+        Optional.of("2 of 3 nodes are running, no longer running: [3]"),
         reporter.nextReport(image, epoch).map(Report::message));
     assertEquals(Optional.empty(), reporter.nextReport(image, epoch).map(Report::message));
     apply(new BrokerUnfenced(3, other));
@@ -55,13 +55,31 @@ class FencingReporterTest {
         Optional.of(Report.logOnly("3 of 3 nodes are running")), reporter.nextReport(image, epoch));
   }
 
+  @Test
+  void a_node_that_is_still_starting_is_not_reported_as_down_when_another_one_has_started() {
+    long epoch = starts(1);
+    reporter.nextReport(image, epoch);
+
+    registers(3);
+    starts(2);
+
+    assertEquals(
+        Optional.of(Report.logOnly("2 of 3 nodes are running")), reporter.nextReport(image, epoch));
+  }
+
   /** Returns the broker's epoch. */
   private long starts(int broker) {
+    long epoch = registers(broker);
+    apply(new BrokerUnfenced(broker, epoch));
+    return epoch;
+  }
+
+  /** Returns the broker's epoch. */
+  private long registers(int broker) {
     long epoch = image.nextOffset();
     apply(
         BrokerFixtures.registrationRecord(
             broker, new UUID(1, broker), new UUID(2, broker), "host:" + broker));
-    apply(new BrokerUnfenced(broker, epoch));
     return epoch;
   }
 

@@ -120,7 +120,7 @@ public final class PartitionScaleCommand implements Callable<Integer> {
       long fenced =
           linesWith("is out of service", survivors)
               + Math.max(
-                  0, linesWith("not running: [" + victim + "]", survivors.subList(0, 1)) - 1);
+                  0, linesWith("no longer running: [" + victim + "]", survivors.subList(0, 1)) - 1);
       return figures
           .add("restartedCpuSeconds", "  CPU seconds, restarted node", victimCpu, 1)
           .add(
