@@ -23,6 +23,8 @@ import java.util.List;
  * with a class. Short commands run in this JVM, which saves seconds each.
  */
 final class KafkaTools {
+  private static final List<Runnable> SHUTDOWN_HOOKS = new ArrayList<>();
+
   private static String classPath;
   private static ClassLoader loader;
 
@@ -86,6 +88,9 @@ final class KafkaTools {
       System.setIn(in);
       Thread.currentThread().setContextClassLoader(own);
     }
+    // Some tools close their clients only when their JVM exits.
+    SHUTDOWN_HOOKS.forEach(Runnable::run);
+    SHUTDOWN_HOOKS.clear();
     requireClosedClients(words.get(0));
     return printed.toString();
   }
@@ -113,7 +118,9 @@ final class KafkaTools {
       }
       loader = new URLClassLoader(urls.toArray(URL[]::new), ClassLoader.getPlatformClassLoader());
       replaceInExit(
-          "setShutdownHookAdder", "ShutdownHookAdder", (proxy, method, arguments) -> null);
+          "setShutdownHookAdder",
+          "ShutdownHookAdder",
+          (proxy, method, arguments) -> SHUTDOWN_HOOKS.add((Runnable) arguments[1]));
       replaceInExit(
           "setExitProcedure",
           "Procedure",
