@@ -15,6 +15,7 @@ import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
+import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import java.util.ArrayList;
 import java.util.List;
@@ -76,6 +77,11 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
   /** Returns the source for a projection whose offsets Tidemark stores. */
   private <T> Source<T, NotUsed> observedSource(
       QueryObserver observer, Supplier<RecordConverter<T>> converterFactory) {
+    if (filter.terms().stream().anyMatch(it -> it.kind() == StreamId.Kind.SNAPSHOTS)) {
+      throw new IllegalArgumentException(
+          "Projection '%s' could skip events, because its source provider starts from snapshots, which a purge erases without waiting for readers. Use eventsBySlices"
+              .formatted(observer.projectionName()));
+    }
     Supplier<RecordConverter<ObservedElement<T>>> observed =
         () -> {
           RecordConverter<T> converter = converterFactory.get();

@@ -250,7 +250,7 @@ class ManagementTest {
 
     var byTag =
         new ProjectionSource.Query(topic, IndexKey.tag(StreamId.Kind.EVENTS, "carts"), 0, 1023);
-    var reader = new Register(byTag.readerId("totals"), /* isNewInstance= */ false, 0);
+    var reader = new Register(byTag.readerId("totals"), 0);
     journal
         .updateReader(topic.partitionOf(StreamId.Kind.EVENTS.of("Cart|1")), reader)
         .thenCompose(registered -> events.delete("Cart|1", 1))

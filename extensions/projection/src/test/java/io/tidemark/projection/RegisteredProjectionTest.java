@@ -52,6 +52,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import scala.Option;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
@@ -159,11 +161,7 @@ class RegisteredProjectionTest {
       result(
           JournalStores.of(system)
               .call(
-                  it ->
-                      it.partitions()
-                          .updateReader(
-                              partition,
-                              new Register(reader, /* isNewInstance= */ false, 1_000_000))));
+                  it -> it.partitions().updateReader(partition, new Register(reader, 1_000_000))));
     }
     seen.clear();
 
@@ -372,66 +370,78 @@ class RegisteredProjectionTest {
   @Test
   void a_provider_that_runs_its_query_separately_is_refused() {
     entity("Separate|1").write("a");
-    var provider =
-        new QueryProvider<EventEnvelope<String>>(
-            stored -> currentEvents("Separate", Offset.noOffset()).preMaterialize(system).second(),
-            EventEnvelope::offset);
 
-    projections.start(
-        TidemarkProjection.atLeastOnce(
-            ProjectionId.of("Separate", "0"), provider, () -> handler(it -> seen.add(it.event()))));
+    startWithProvider(
+        ProjectionId.of("Separate", "0"),
+        stored -> currentEvents("Separate", Offset.noOffset()).preMaterialize(system).second(),
+        EventEnvelope::offset);
 
     eventually().until(projections::failures, it -> it.contains("runs its query separately"));
     assertThat(seen).isEmpty();
   }
 
-  @Test
-  void a_later_start_from_which_nothing_was_processed_does_not_apply_to_the_next_provider() {
-    entity("Corrected|1").write("old");
-    ProjectionId id = ProjectionId.of("Corrected", "0");
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_later_start_from_which_nothing_was_processed_does_not_apply_to_the_next_provider(
+      boolean nextStartsAtTime) {
+    String name = "Corrected-" + nextStartsAtTime;
+    entity(name + "|1").write("old");
+    ProjectionId id = ProjectionId.of(name, "0");
     Offset later = Offset.timestamp(Instant.now().plusSeconds(60));
-    var provider =
-        new QueryProvider<EventEnvelope<String>>(
-            stored -> currentEvents("Corrected", later), EventEnvelope::offset);
-    projections.start(TidemarkProjection.atLeastOnce(id, provider, () -> handler(it -> {})));
+    Offset earlier = nextStartsAtTime ? Offset.timestamp(Instant.EPOCH) : Offset.noOffset();
+    startWithProvider(id, stored -> currentEvents(name, later), EventEnvelope::offset);
     eventually().until(() -> projections.hasStarted(id));
     projections.stopAll();
 
-    start("Corrected", "0", "Corrected");
+    startWithProvider(
+        id, stored -> currentEvents(name, stored.orElse(earlier)), EventEnvelope::offset);
 
     eventually().until(() -> seen.contains("old"));
   }
 
   @Test
-  void an_instance_registers_again_after_another_one_has_saved_offsets_of_its_own_kind() {
-    List<String> idleEntities = twoIdsInSlices("Unwrapped", 512, 1023);
-    ProjectionId idle = start("Unwrapped", "high", "Unwrapped", 512, 1023);
-    eventually().until(() -> projections.hasStarted(idle));
-    entity(twoIdsInSlices("Unwrapped", 0, 511).get(0)).write("low");
-    var wrapping =
-        new QueryProvider<EventEnvelope<String>>(
-            stored ->
-                JournalQueries.get(system).eventsBySlices("Unwrapped", 0, 511, Offset.noOffset()),
-            envelope -> Offset.sequence(envelope.sequenceNr()));
-    projections.start(
-        TidemarkProjection.atMostOnce(
-            ProjectionId.of("Unwrapped", "low"),
-            wrapping,
-            () -> handler(it -> seen.add(it.event()))));
-    eventually().until(() -> seen.contains("low"));
+  void a_provider_that_replaces_the_journals_offsets_is_refused_and_its_rollback_misses_nothing() {
+    ProjectionId id = startAndCatchUp("Replaced");
     projections.stopAll();
+    entity("Replaced|1").write("purged");
 
-    start("Unwrapped", "high", "Unwrapped", 512, 1023);
-    entity(idleEntities.get(0)).write("running");
-    eventually().until(() -> seen.contains("running"));
-    result(management.pause(idle));
-    entity(idleEntities.get(1)).write("purged");
-    result(journal.purge(idleEntities.get(1)));
-    entity(idleEntities.get(1)).write("last");
-    result(management.resume(idle));
+    startWithProvider(
+        id,
+        stored -> currentEvents("Replaced", stored.orElseThrow()),
+        envelope -> Offset.sequence(envelope.sequenceNr()));
 
+    eventually().until(projections::failures, it -> it.contains("another kind of offset"));
+    projections.stopAll();
+    result(journal.purge("Replaced|1"));
+    entity("Replaced|1").write("last");
+    start("Replaced", "0", "Replaced");
     eventually().until(() -> seen.contains("last"));
-    assertThat(seen).contains("purged");
+    assertThat(seen).containsExactly("first", "purged", "last");
+  }
+
+  @Test
+  void a_query_that_starts_from_snapshots_is_refused_because_a_purge_would_erase_them() {
+    entity("Snapshots|1").write("a");
+
+    startWithProvider(
+        ProjectionId.of("Snapshots", "0"),
+        stored ->
+            JournalQueries.get(system)
+                .<String, String>eventsBySlicesStartingFromSnapshots(
+                    "Snapshots", 0, 1023, stored.orElse(Offset.noOffset()), state -> state),
+        EventEnvelope::offset);
+
+    eventually().until(projections::failures, it -> it.contains("starts from snapshots"));
+    assertThat(seen).isEmpty();
+  }
+
+  private void startWithProvider(
+      ProjectionId id,
+      Function<Optional<Offset>, Source<EventEnvelope<String>, NotUsed>> query,
+      Function<EventEnvelope<String>, Offset> offsetOf) {
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+            id, new QueryProvider<>(query, offsetOf), () -> handler(it -> seen.add(it.event()))));
   }
 
   @Test

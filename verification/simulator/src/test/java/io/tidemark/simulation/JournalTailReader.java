@@ -56,7 +56,7 @@ public final class JournalTailReader {
 
   public CompletableFuture<?> setCompactionLimit() {
     ReaderId reader = IndexKey.all(StreamId.Kind.EVENTS).readerId("outbox/simulated");
-    return port.updateReader(0, new Register(reader, /* isNewInstance= */ false, position.offset()))
+    return port.updateReader(0, new Register(reader, position.offset()))
         .thenRun(() -> limitSetAtOffset = limitSetAtOffset < 0 ? history().end() : limitSetAtOffset)
         .toCompletableFuture();
   }

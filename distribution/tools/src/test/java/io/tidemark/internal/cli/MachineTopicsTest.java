@@ -53,8 +53,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("long")
 class MachineTopicsTest {
-  private static final Register REGISTER_OUTBOX =
-      new Register(OutboxCalls.readerId("o"), /* isNewInstance= */ false, 0);
+  private static final Register REGISTER_OUTBOX = new Register(OutboxCalls.readerId("o"), 0);
 
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
@@ -161,10 +160,7 @@ class MachineTopicsTest {
   void reader_command_retires_a_known_projection_or_outbox_for_good() {
     var journal = Services.of(Node.of(TIDEMARK.node(1))).journal();
     var projection =
-        new Register(
-            IndexKey.tag(StreamId.Kind.EVENTS, "tag").readerId("projection/a & b"),
-            /* isNewInstance= */ false,
-            0);
+        new Register(IndexKey.tag(StreamId.Kind.EVENTS, "tag").readerId("projection/a & b"), 0);
     var type = MachineType.of("retiring", 0).withPartitions(1);
     var outbox = StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).outboxClient("o");
     join(journal.updateReader(3, projection));

@@ -10,7 +10,6 @@ import io.tidemark.internal.entityjournal.projection.StoredProjection;
 import io.tidemark.internal.readers.ReaderId;
 import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.readers.ReaderRequest.Register;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.Collections;
@@ -49,27 +48,14 @@ final class JournalRegistration {
    * Registers the projection in all partitions, because the instances that read the other slices
    * may start much later. The stage fails if a different projection has the same name.
    *
-   * @param hasRun whether the instance has run with this query before. It then does not wait for
-   *     the responses, so that it can restart while a partition is down. It still sends the
-   *     requests, because another instance may have called {@link #stopTracking}
+   * @param hasRun whether the instance has run with this query before. It is then registered
+   *     already, and can restart while a partition is down
    */
   CompletionStage<?> register(boolean hasRun) {
-    CompletionStage<?> registered = sendToAllPartitions(query.partitions(), /* limit= */ 0);
-    return hasRun ? CompletableFuture.completedFuture(null) : registered;
-  }
-
-  /** Lets compaction proceed, because the projection's offsets do not say what it has read. */
-  CompletionStage<?> stopTracking() {
-    return sendToAllPartitions(List.of(), Registration.UNTRACKED);
-  }
-
-  private CompletionStage<?> sendToAllPartitions(List<Integer> starting, long limit) {
+    var request = new Register(reader, /* limit= */ 0);
     return Stages.traverse(
-        query.inAllSlices().partitions(),
-        partition -> {
-          var request = new Register(reader, starting.contains(partition), limit);
-          return journal.call(started -> started.partitions().updateReader(partition, request));
-        });
+        hasRun ? List.<Integer>of() : query.inAllSlices().partitions(),
+        partition -> journal.call(it -> it.partitions().updateReader(partition, request)));
   }
 
   /**

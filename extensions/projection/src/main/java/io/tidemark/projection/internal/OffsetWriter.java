@@ -58,7 +58,7 @@ final class OffsetWriter implements QueryObserver {
   private final AtomicBoolean hasQuery = new AtomicBoolean();
   private volatile boolean hasQueryEmitted;
 
-  /** Whether the provider has started an untracked query, or has emitted its own kind of offset. */
+  /** Whether the provider has started a query that this writer cannot track. */
   private volatile boolean isMixed;
 
   /** The records that this writer has taken over, as it has last written them. */
@@ -74,9 +74,6 @@ final class OffsetWriter implements QueryObserver {
 
   /** The journal query that feeds the projection, or null until such a query has started. */
   private volatile @Nullable Query query;
-
-  /** The registration for that query, or null until the query has started. */
-  private volatile @Nullable JournalRegistration registration;
 
   private final CompletableFuture<Void> closed = new CompletableFuture<>();
 
@@ -191,15 +188,15 @@ final class OffsetWriter implements QueryObserver {
   }
 
   /**
-   * Rejects an element with an offset of the journal, unless the tracked query is the provider's
-   * only source. A provider with offsets of its own kind may combine queries in any way.
+   * Rejects an element unless its offset says how far the projection has come. A provider that
+   * reads the journal must have the tracked query as its only source, and must pass on that query's
+   * offsets.
    */
   void requireTrackedSource(Object offset) {
-    if (!(offset instanceof JournalOffset)) {
-      isMixed = true;
-    } else if (isMixed || !hasQueryEmitted) {
+    boolean readsJournal = hasQuery.get() || instanceRecord().source() instanceof Query;
+    if (isMixed || (offset instanceof JournalOffset ? !hasQueryEmitted : readsJournal)) {
       throw new IllegalStateException(
-          "%s could skip events, because its source provider has started a second query, runs its query separately, or has used another kind of offset. Let the provider return one query by tag or by slices with that query's offsets, and clear a stored offset of another kind"
+          "%s could skip events, because its source provider has started a second query, runs its query separately, or uses another kind of offset. Let the provider return one query by tag or by slices with that query's offsets, and nothing else. If the projection has changed its source, give it a new name"
               .formatted(offsets.id.describe()));
     }
   }
@@ -222,7 +219,6 @@ final class OffsetWriter implements QueryObserver {
               .thenApply(
                   records -> {
                     query = startingQuery;
-                    registration = reader;
                     reader.followSavedOffsets(this::trackingRecords);
                     offsets.markQueryStarted();
                     return offsets.offsetAtPositionsOf(records, startingQuery);
@@ -398,8 +394,7 @@ final class OffsetWriter implements QueryObserver {
     if (positions.stream().allMatch(it -> hasPosition(old, it))) {
       return CompletableFuture.completedFuture(old);
     }
-    // Until the first element is saved, the provider may turn out to have offsets of its own kind,
-    // and must not be given a JournalOffset.
+    // Until the first element is saved, a corrected provider may still choose an earlier start.
     Phase phase = isAfterElement ? Phase.SAVED : old.phase();
     return write(stored.id(), old.withProgress(phase, positions, List.of()));
   }
@@ -410,10 +405,7 @@ final class OffsetWriter implements QueryObserver {
         && stored.emitted() == position.emitted();
   }
 
-  /**
-   * Saves an offset in Akka's text form, for a source whose progress is not tracked by journal
-   * partition.
-   */
+  /** Saves an offset in Akka's text form, for a source other than the replicated journal. */
   private CompletionStage<Void> saveSerialized(Object offset) {
     ProjectionRecord record =
         instanceRecord()
@@ -422,18 +414,7 @@ final class OffsetWriter implements QueryObserver {
                 Phase.SAVED,
                 List.of(),
                 offsets.serializer.serialize(offset, instanceRecord().offset()));
-    // Positions in a query will not advance any more, so neither the lag nor compaction may use
-    // them.
-    List<StoredProjection> tracking = trackingRecords();
-    JournalRegistration tracked = registration;
-    boolean endsTracking = instanceRecord().source() instanceof Query;
-    return (tracked != null && endsTracking
-            ? tracked.stopTracking()
-            : CompletableFuture.completedFuture(null))
-        .thenCompose(
-            released -> Stages.traverse(tracking, it -> write(it.id(), ProjectionRecord.NEW)))
-        .thenCompose(written -> write(offsets.id, record))
-        .thenApply(written -> null);
+    return write(offsets.id, record).thenApply(written -> null);
   }
 
   /**

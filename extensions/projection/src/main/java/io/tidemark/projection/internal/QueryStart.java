@@ -6,13 +6,17 @@ import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BinaryOperator;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /**
  * Decides where a projection's query begins in the partitions that one stored {@link
@@ -20,11 +24,16 @@ import java.util.function.Function;
  *
  * <p>After the ranges of slices have changed, the partitions of one instance can have different
  * histories, which a single offset cannot express. For each record, the first of these applies: the
- * record's own positions, the offset that an operator has set, the positions that a journal
+ * record's saved positions, the offset that an operator has set, the positions that a journal
  * migration has carried over, and the offset that the source provider asks for. A provider that was
  * given an offset must ask for that one.
  */
 final class QueryStart {
+  /** A position inside an atomic write precedes the one after that write. */
+  private static final Comparator<Position> LOG_ORDER =
+      Comparator.comparingLong((Position it) -> it.next().offset())
+          .thenComparingInt(it -> it.emitted() == 0 ? Integer.MAX_VALUE : it.emitted());
+
   private final InstanceOffsets offsets;
   private final ProjectionRecord migratedProgress;
   private final Offset requested;
@@ -66,9 +75,8 @@ final class QueryStart {
           "%s could skip events, because its source provider does not pass the stored offset to its query. To continue elsewhere, use ProjectionManagement.updateOffset"
               .formatted(offsets.id.describe()));
     }
-    // An earlier provider may have chosen a later start, from which nothing has been processed.
-    boolean startsAnew = record.phase() == Phase.STARTED && requested.equals(Offset.noOffset());
-    if (record.source().equals(query) && !record.positions().isEmpty() && !startsAnew) {
+    List<Position> stored = record.source().equals(query) ? record.positions() : List.of();
+    if (!stored.isEmpty() && record.phase() != Phase.STARTED) {
       return CompletableFuture.completedFuture(record);
     }
     ProjectionRecord current = record.withSource(query);
@@ -96,9 +104,19 @@ final class QueryStart {
     Phase phase = record.offset().isEmpty() ? Phase.STARTED : Phase.SAVED;
     return resolved
         .computeIfAbsent(start, resolve)
-        .thenApply(
-            offset ->
-                current.withProgress(phase, offsets.codec.positionsOf(offset, query), List.of()));
+        .thenApply(offset -> earlierOf(offsets.codec.positionsOf(offset, query), stored))
+        .thenApply(positions -> current.withProgress(phase, positions, List.of()));
+  }
+
+  /**
+   * Returns the earlier start in each partition. A provider that starts at the present time thus
+   * skips nothing by a restart, and a corrected provider is not bound by its predecessor's choice.
+   */
+  private static List<Position> earlierOf(List<Position> requested, List<Position> stored) {
+    Map<Integer, Position> earliest = new TreeMap<>();
+    Stream.concat(stored.stream(), requested.stream())
+        .forEach(it -> earliest.merge(it.partition(), it, BinaryOperator.minBy(LOG_ORDER)));
+    return List.copyOf(earliest.values());
   }
 
   /**

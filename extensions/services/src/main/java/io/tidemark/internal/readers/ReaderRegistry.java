@@ -170,22 +170,18 @@ public final class ReaderRegistry {
     return changed.stream().findFirst();
   }
 
-  /** Lowers a limit only when a new instance starts for a reader that was untracked. */
+  /** Never lowers a limit. */
   private Registration register(Register request) {
-    long limit =
-        request.limit() == Registration.UNTRACKED
-            ? Registration.UNTRACKED
-            : Math.min(request.limit(), requireLog().nextOffset());
+    long limit = Math.min(request.limit(), requireLog().nextOffset());
     Registration old = latest.get(request.reader());
-    if (old == null || (old.limit() == Registration.UNTRACKED && request.isNewInstance())) {
-      return beginningNow(request.reader(), limit, Status.ACTIVE);
-    }
-    return old.withLimit(Math.max(old.limit(), limit));
+    return old == null
+        ? beginningNow(request.reader(), limit, Status.ACTIVE)
+        : old.withLimit(Math.max(old.limit(), limit));
   }
 
-  /** Treats a tracked reader as if it had registered just now, but keeps its status. */
+  /** Treats a reader as if it had registered just now, but keeps its status. */
   private Registration rewind(Registration old) {
-    return old.limit() == Registration.UNTRACKED
+    return old.status() == Status.RETIRED
         ? old
         : beginningNow(old.id(), /* limit= */ 0, old.status());
   }

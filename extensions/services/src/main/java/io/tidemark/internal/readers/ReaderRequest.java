@@ -13,11 +13,8 @@ public sealed interface ReaderRequest {
   /**
    * Registers a reader, or raises the offset below which it has processed everything. Log
    * compaction keeps the events from that offset on.
-   *
-   * @param isNewInstance whether a projection's instance begins to read this partition, in which
-   *     case compaction waits again for a reader whose progress had become unknown
    */
-  record Register(ReaderId reader, boolean isNewInstance, long limit) implements ReaderRequest {}
+  record Register(ReaderId reader, long limit) implements ReaderRequest {}
 
   /**
    * Lets a projection begin anew, because its offset has been cleared. Compaction waits for it from
@@ -36,8 +33,7 @@ public sealed interface ReaderRequest {
 
   default FieldWriter write(FieldWriter out) {
     if (this instanceof Register request) {
-      ReaderId.write(out.writeVarlong(1), request.reader());
-      return out.writeVarlong(request.isNewInstance() ? 1 : 0).writeVarlong(request.limit());
+      return ReaderId.write(out.writeVarlong(1), request.reader()).writeVarlong(request.limit());
     } else if (this instanceof Rewind request) {
       return ReaderId.write(out.writeVarlong(2), request.reader());
     } else if (this instanceof SetStatus request) {
@@ -54,7 +50,7 @@ public sealed interface ReaderRequest {
   static ReaderRequest read(FieldReader in) {
     int kind = (int) in.readVarlong();
     return switch (kind) {
-      case 1 -> new Register(ReaderId.read(in), in.readVarlong() != 0, in.readVarlong());
+      case 1 -> new Register(ReaderId.read(in), in.readVarlong());
       case 2 -> new Rewind(ReaderId.read(in));
       case 3 -> new SetStatus(in.readString(), Registration.Status.valueOf(in.readString()));
       case 4 -> new ReportFailure(in.readString(), in.readString(), in.readVarlong());

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * What a partition stores in its log about one outbox or projection.
  *
  * @param limit the compaction limit: the offset below which the reader has processed everything, or
- *     {@link #UNTRACKED}
+ *     {@link #NO_LIMIT}
  * @param beganAt the end of the log when the reader registered or was rewound. Only later purges
  *     leave it their events
  * @param activeSinceMs when the reader registered or was resumed, which is the earliest time from
@@ -27,8 +27,8 @@ public record Registration(
     Status status,
     List<FailedEvent> failures) {
 
-  /** The limit of a reader whose progress is unknown, so that compaction cannot wait for it. */
-  public static final long UNTRACKED = Long.MAX_VALUE;
+  /** The limit of a retired reader, for which compaction does not wait. */
+  private static final long NO_LIMIT = Long.MAX_VALUE;
 
   /** An older skip is forgotten, so the operator has to repeat it if the outbox restarts. */
   private static final int MAX_FAILURES = 100;
@@ -95,7 +95,7 @@ public record Registration(
   }
 
   Registration withStatus(Status newStatus, long nowMs) {
-    long newLimit = newStatus == Status.RETIRED ? UNTRACKED : limit;
+    long newLimit = newStatus == Status.RETIRED ? NO_LIMIT : limit;
     return new Registration(id, limit, beganAt, nowMs, newStatus, failures).withLimit(newLimit);
   }
 

@@ -101,7 +101,7 @@ class JournalLimitsTest {
   void the_number_of_outboxes_is_reported_as_a_ratio_of_the_limit() {
     for (int i = 0; i < 750; i++) {
       ReaderId reader = IndexKey.all(StreamId.Kind.EVENTS).readerId("outbox/" + i);
-      run(new JournalCommand.ForReader(new Register(reader, /* isNewInstance= */ false, 0)));
+      run(new JournalCommand.ForReader(new Register(reader, 0)));
     }
     state.handleTimePassed();
 

@@ -166,7 +166,7 @@ class RandomReadersTest {
               ? IndexKey.type(StreamId.Kind.EVENTS, "Cart")
               : IndexKey.tag(StreamId.Kind.EVENTS, "tag");
       Reader reader = new Reader("projection/" + readers.size(), selection, partition);
-      partition.run(new Register(reader.id, /* isNewInstance= */ false, 0));
+      partition.run(new Register(reader.id, 0));
       readers.add(reader);
     }
 
@@ -200,7 +200,7 @@ class RandomReadersTest {
       }
       if (random.nextBoolean()) {
         reader.limit = reader.savedPosition;
-        partition.run(new Register(reader.id, /* isNewInstance= */ false, reader.limit));
+        partition.run(new Register(reader.id, reader.limit));
       }
     }
 

@@ -8,7 +8,6 @@ import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.internal.readers.ReaderRequest.ReportFailure;
 import io.tidemark.internal.readers.ReaderRequest.SetStatus;
 import io.tidemark.internal.readers.ReaderRequest.SkipEvent;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.readers.Registration.FailedEvent;
 import io.tidemark.internal.readers.Registration.Status;
 import java.util.Map;
@@ -22,7 +21,7 @@ class ReaderRegistrationTest {
   private final ReaderModel partition = new ReaderModel();
 
   private void register(IndexKey selection) {
-    partition.run(new Register(selection.readerId(NAME), /* isNewInstance= */ true, 0));
+    partition.run(new Register(selection.readerId(NAME), 0));
   }
 
   private static IndexKey tag(String tag) {
@@ -52,19 +51,6 @@ class ReaderRegistrationTest {
     partition.run(new SetStatus(NAME, Status.ACTIVE));
 
     assertThatThrownBy(() -> register(tag("b"))).hasMessageContaining("retired");
-  }
-
-  @Test
-  void a_projection_with_offsets_of_its_own_kind_stays_untracked_when_another_instance_starts() {
-    register(CARTS);
-    partition.run(
-        new Register(CARTS.readerId(NAME), /* isNewInstance= */ false, Registration.UNTRACKED));
-
-    partition.run(new Register(CARTS.readerId(NAME), /* isNewInstance= */ false, 0));
-    partition.write("Cart|1");
-    partition.delete("Cart|1");
-
-    assertThat(compactionLimit()).isEqualTo(partition.endOffset());
   }
 
   @Test
@@ -137,7 +123,7 @@ class ReaderRegistrationTest {
             new FailedEvent("first", offset, /* isSkipped= */ true),
             new FailedEvent("second", offset, /* isSkipped= */ false));
 
-    partition.run(new Register(CARTS.readerId(NAME), /* isNewInstance= */ false, offset + 1));
+    partition.run(new Register(CARTS.readerId(NAME), offset + 1));
     assertThat(partition.run(new SkipEvent(NAME, "second")).orElseThrow().failures()).isEmpty();
   }
 
@@ -146,8 +132,7 @@ class ReaderRegistrationTest {
   void retired_registrations_make_room_for_new_readers_only_up_to_a_limit() {
     for (int name = 0; name < 20; name++) {
       for (int tag = 0; tag < 500; tag++) {
-        partition.run(
-            new Register(tag("t" + tag).readerId(NAME + name), /* isNewInstance= */ false, 0));
+        partition.run(new Register(tag("t" + tag).readerId(NAME + name), 0));
       }
       partition.run(new SetStatus(NAME + name, Status.RETIRED));
     }

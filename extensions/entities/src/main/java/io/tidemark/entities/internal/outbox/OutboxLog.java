@@ -56,7 +56,7 @@ public interface OutboxLog<M> {
    */
   default CompletionStage<Long> setCompactionLimit(int partition, long offset) {
     return partitions()
-        .updateReader(partition, new Register(readerId(), /* isNewInstance= */ false, offset))
+        .updateReader(partition, new Register(readerId(), offset))
         .thenApply(registered -> registered.orElseThrow().limit());
   }
 

@@ -114,7 +114,7 @@ final class MachineOutboxCompactionLimits {
 
   /** Returns the offset at which a restarted outbox must continue publishing. */
   private long resumeOffset(String outbox, long committedOffset, int leaderEpoch) {
-    var register = new Register(OutboxCalls.readerId(outbox), /* isNewInstance= */ false, 0);
+    var register = new Register(OutboxCalls.readerId(outbox), 0);
     long limit = updateReader(register).orElseThrow().limit();
     // If the log has lost records, resume where the histories diverge. If the consumer group has
     // lost its offsets, skip the events below the limit, which are already published.

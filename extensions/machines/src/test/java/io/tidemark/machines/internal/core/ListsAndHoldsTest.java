@@ -247,7 +247,7 @@ class ListsAndHoldsTest {
   }
 
   private static Register limit(long offset) {
-    return new Register(OutboxCalls.readerId("o"), /* isNewInstance= */ false, offset);
+    return new Register(OutboxCalls.readerId("o"), offset);
   }
 
   private long resumeOffset(long committedOffset, int leaderEpoch) {

@@ -42,7 +42,7 @@ class ReaderWaitTest {
     ReaderId reader = IndexKey.type(StreamId.Kind.EVENTS, "Cart").readerId("outbox/forgotten");
 
     journal
-        .updateReader(0, new Register(reader, /* isNewInstance= */ false, 0))
+        .updateReader(0, new Register(reader, 0))
         .thenCompose(
             done ->
                 events.append("Cart|1", 0, List.of(events.encodeWrite("Cart|1", List.of(event)))))

@@ -142,7 +142,7 @@ public record ProjectionBacklog(JournalPartitions journal) {
                 return CompletableFuture.completedFuture(knownLimit);
               }
               return journal
-                  .updateReader(partition, new Register(reader, /* isNewInstance= */ false, limit))
+                  .updateReader(partition, new Register(reader, limit))
                   .thenApply(registered -> registered.orElseThrow().limit());
             });
   }
