@@ -52,8 +52,6 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 import scala.Option;
 import scala.concurrent.Future;
 import scala.jdk.javaapi.FutureConverters;
@@ -380,23 +378,86 @@ class RegisteredProjectionTest {
     assertThat(seen).isEmpty();
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void a_later_start_from_which_nothing_was_processed_does_not_apply_to_the_next_provider(
-      boolean nextStartsAtTime) {
-    String name = "Corrected-" + nextStartsAtTime;
-    entity(name + "|1").write("old");
-    ProjectionId id = ProjectionId.of(name, "0");
+  @Test
+  void the_start_of_a_refused_provider_does_not_apply_to_its_corrected_successor() {
+    entity("Corrected|1").write("old");
+    ProjectionId id = ProjectionId.of("Corrected", "0");
     Offset later = Offset.timestamp(Instant.now().plusSeconds(60));
-    Offset earlier = nextStartsAtTime ? Offset.timestamp(Instant.EPOCH) : Offset.noOffset();
-    startWithProvider(id, stored -> currentEvents(name, later), EventEnvelope::offset);
-    eventually().until(() -> projections.hasStarted(id));
+    startWithProvider(
+        id,
+        stored -> liveEvents("Corrected", 0, 1023, later).merge(currentEvents("Corrected", later)),
+        EventEnvelope::offset);
+    eventually().until(projections::failures, it -> it.contains("has started a second query"));
     projections.stopAll();
 
-    startWithProvider(
-        id, stored -> currentEvents(name, stored.orElse(earlier)), EventEnvelope::offset);
+    start("Corrected", "0", "Corrected");
 
     eventually().until(() -> seen.contains("old"));
+  }
+
+  @Test
+  void events_that_a_projection_has_left_out_at_its_first_start_stay_out_with_another_provider() {
+    entity("LeftOut|1").write("old");
+    ProjectionId id = ProjectionId.of("LeftOut", "0");
+    Offset later = Offset.timestamp(Instant.now().plusSeconds(60));
+    startWithProvider(id, stored -> liveEvents("LeftOut", 0, 1023, later), EventEnvelope::offset);
+    eventually().until(() -> projections.hasStarted(id));
+    projections.stopAll();
+    entity("LeftOut|1").write("new");
+
+    start("LeftOut", "0", "LeftOut");
+
+    eventually().until(() -> seen.contains("new"));
+    assertThat(seen).containsExactly("new");
+  }
+
+  @Test
+  void a_cleared_instance_starts_where_its_provider_chooses_although_another_one_has_an_offset() {
+    String low = twoIdsInSlices("Choice", 0, 511).get(0);
+    entity(twoIdsInSlices("Choice", 512, 1023).get(0)).write("high");
+    start("Choice", "high", "Choice", 512, 1023);
+    entity(low).write("old");
+    ProjectionId id = ProjectionId.of("Choice", "low");
+    var choice = new AtomicReference<>(Offset.noOffset());
+    startWithProvider(
+        id,
+        stored -> liveEvents("Choice", 0, 511, stored.orElse(choice.get())),
+        EventEnvelope::offset);
+    eventually().until(() -> seen.containsAll(List.of("high", "old")));
+    projections.awaitManageable(id);
+    choice.set(Offset.timestamp(Instant.now().plusSeconds(60)));
+
+    result(management.clearOffset(id));
+
+    eventually()
+        .until(
+            () -> {
+              entity(low).write("new");
+              return seen.contains("new");
+            });
+    assertThat(seen).containsOnlyOnce("old");
+  }
+
+  @Test
+  void a_provider_that_reads_by_persistence_id_is_refused_because_it_would_miss_deleted_events() {
+    entity("Single|1").write("a");
+    var provider =
+        new QueryProvider<>(
+            stored ->
+                JournalQueries.get(system).eventsByPersistenceId("Single|1", 1, Long.MAX_VALUE),
+            akka.persistence.query.EventEnvelope::offset);
+
+    projections.start(
+        TidemarkProjection.atLeastOnce(
+            ProjectionId.of("Single", "0"), provider, () -> handler(it -> seen.add("a"))));
+
+    eventually().until(projections::failures, it -> it.contains("one query by tag or by slices"));
+    assertThat(seen).isEmpty();
+  }
+
+  private Source<EventEnvelope<String>, NotUsed> liveEvents(
+      String entityType, int minSlice, int maxSlice, Offset offset) {
+    return JournalQueries.get(system).eventsBySlices(entityType, minSlice, maxSlice, offset);
   }
 
   @Test
@@ -419,6 +480,7 @@ class RegisteredProjectionTest {
     assertThat(seen).containsExactly("first", "purged", "last");
   }
 
+  // <!-- akka -->
   @Test
   void a_query_that_starts_from_snapshots_is_refused_because_a_purge_would_erase_them() {
     entity("Snapshots|1").write("a");
@@ -434,6 +496,8 @@ class RegisteredProjectionTest {
     eventually().until(projections::failures, it -> it.contains("starts from snapshots"));
     assertThat(seen).isEmpty();
   }
+
+  // <!-- /akka -->
 
   private void startWithProvider(
       ProjectionId id,

@@ -233,7 +233,7 @@ class StoppedProjectionTest {
   }
 
   @Test
-  void a_provider_that_does_not_pass_its_stored_offset_to_its_query_is_refused() {
+  void a_provider_that_ignores_its_stored_offset_starts_where_it_has_asked_to() {
     write("Ignoring", "a");
     var ignoring =
         new QueryProvider<EventEnvelope<String>>(
@@ -249,8 +249,7 @@ class StoppedProjectionTest {
 
     projections.start(projection);
 
-    eventually().until(projections::failures, it -> it.contains("does not pass the stored offset"));
-    assertEquals(List.of("a"), seen);
+    eventually().until(() -> seen.equals(List.of("a", "a")));
   }
 
   @Test

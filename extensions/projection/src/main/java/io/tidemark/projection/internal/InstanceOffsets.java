@@ -125,11 +125,17 @@ final class InstanceOffsets {
 
   /**
    * Returns the stored offset to pass to the source provider. An application's own provider does
-   * not say which slices it reads now, so it receives an offset that covers all slices.
+   * not say which slices it reads now, so its offset covers all slices, unless its last ones have
+   * none.
    */
   CompletionStage<Optional<Object>> readOffsetForProvider(ProjectionRecord instance) {
     boolean knowsSlices = provider.original() instanceof BySlicesSourceProvider;
-    return readOffset(instance, queryOf(instance).map(it -> knowsSlices ? it : it.inAllSlices()));
+    return readOffset(instance)
+        .thenCompose(
+            own ->
+                own.isEmpty() || knowsSlices
+                    ? CompletableFuture.completedFuture(own)
+                    : readOffset(instance, queryOf(instance).map(Query::inAllSlices)));
   }
 
   private CompletionStage<Optional<Object>> readOffset(

@@ -57,6 +57,7 @@ final class OffsetWriter implements QueryObserver {
   private final UnemittedProgress progress = new UnemittedProgress();
   private final AtomicBoolean hasQuery = new AtomicBoolean();
   private volatile boolean hasQueryEmitted;
+  private volatile boolean hasEntityQuery;
 
   /** Whether the provider has started a query that this writer cannot track. */
   private volatile boolean isMixed;
@@ -187,14 +188,25 @@ final class OffsetWriter implements QueryObserver {
     return true;
   }
 
+  @Override
+  public void noteEntityQuery() {
+    hasEntityQuery = true;
+  }
+
   /**
    * Rejects an element unless its offset says how far the projection has come. A provider that
    * reads the journal must have the tracked query as its only source, and must pass on that query's
    * offsets.
    */
   void requireTrackedSource(Object offset) {
-    boolean readsJournal = hasQuery.get() || instanceRecord().source() instanceof Query;
-    if (isMixed || (offset instanceof JournalOffset ? !hasQueryEmitted : readsJournal)) {
+    boolean readsJournal =
+        hasQuery.get() || hasEntityQuery || instanceRecord().source() instanceof Query;
+    refuseProviderIf(
+        isMixed || (offset instanceof JournalOffset ? !hasQueryEmitted : readsJournal));
+  }
+
+  private void refuseProviderIf(boolean breaksRule) {
+    if (breaksRule) {
       throw new IllegalStateException(
           "%s could skip events, because its source provider has started a second query, runs its query separately, or uses another kind of offset. Let the provider return one query by tag or by slices with that query's offsets, and nothing else. If the projection has changed its source, give it a new name"
               .formatted(offsets.id.describe()));
@@ -216,12 +228,13 @@ final class OffsetWriter implements QueryObserver {
           return requireJournalOpen(journal, startingQuery)
               .thenCompose(done -> reader.register(instanceRecord().source().equals(startingQuery)))
               .thenCompose(done -> storeStartPositions(startingQuery, start))
-              .thenApply(
+              .thenCompose(
                   records -> {
                     query = startingQuery;
                     reader.followSavedOffsets(this::trackingRecords);
                     offsets.markQueryStarted();
-                    return offsets.offsetAtPositionsOf(records, startingQuery);
+                    return start.offsetOrOverride(
+                        offsets.offsetAtPositionsOf(records, startingQuery));
                   });
         });
   }
@@ -284,6 +297,8 @@ final class OffsetWriter implements QueryObserver {
             .withSource(startingQuery)
             .withProgress(Phase.STARTED, List.of(), List.of());
     return takenOver
+        // The start of a provider's arbitrary first query must not bind its corrected successor.
+        .thenRun(() -> refuseProviderIf(isMixed))
         .thenCompose(
             done ->
                 Stages.traverse(
@@ -394,7 +409,7 @@ final class OffsetWriter implements QueryObserver {
     if (positions.stream().allMatch(it -> hasPosition(old, it))) {
       return CompletableFuture.completedFuture(old);
     }
-    // Until the first element is saved, a corrected provider may still choose an earlier start.
+    // As in Akka's stores, a projection has no offset until its first element is saved.
     Phase phase = isAfterElement ? Phase.SAVED : old.phase();
     return write(stored.id(), old.withProgress(phase, positions, List.of()));
   }

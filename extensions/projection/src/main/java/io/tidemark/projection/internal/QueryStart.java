@@ -6,17 +6,13 @@ import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Phase;
 import io.tidemark.internal.entityjournal.projection.ProjectionRecord.Position;
 import io.tidemark.internal.entityjournal.projection.ProjectionSource.Query;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.function.BinaryOperator;
 import java.util.function.Function;
-import java.util.stream.Stream;
 
 /**
  * Decides where a projection's query begins in the partitions that one stored {@link
@@ -24,16 +20,11 @@ import java.util.stream.Stream;
  *
  * <p>After the ranges of slices have changed, the partitions of one instance can have different
  * histories, which a single offset cannot express. For each record, the first of these applies: the
- * record's saved positions, the offset that an operator has set, the positions that a journal
+ * record's own positions, the offset that an operator has set, the positions that a journal
  * migration has carried over, and the offset that the source provider asks for. A provider that was
- * given an offset must ask for that one.
+ * given an offset and asks for another one overrides them all, as with Akka's own offset stores.
  */
 final class QueryStart {
-  /** A position inside an atomic write precedes the one after that write. */
-  private static final Comparator<Position> LOG_ORDER =
-      Comparator.comparingLong((Position it) -> it.next().offset())
-          .thenComparingInt(it -> it.emitted() == 0 ? Integer.MAX_VALUE : it.emitted());
-
   private final InstanceOffsets offsets;
   private final ProjectionRecord migratedProgress;
   private final Offset requested;
@@ -64,19 +55,20 @@ final class QueryStart {
     this.resolve = resolve;
   }
 
+  /** Returns where the query begins, given the offset at the positions of all its records. */
+  CompletionStage<Offset> offsetOrOverride(Offset stored) {
+    return given.map(requested::equals).orElse(true)
+        ? CompletableFuture.completedFuture(stored)
+        : resolved.computeIfAbsent(requested, resolve);
+  }
+
   /**
    * Returns the record with a position for each partition.
    *
    * @param query the part of the projection's query that the record tracks
    */
   CompletionStage<ProjectionRecord> withStartPositions(ProjectionRecord record, Query query) {
-    if (record.phase() != Phase.RESET && !given.map(requested::equals).orElse(true)) {
-      throw new IllegalArgumentException(
-          "%s could skip events, because its source provider does not pass the stored offset to its query. To continue elsewhere, use ProjectionManagement.updateOffset"
-              .formatted(offsets.id.describe()));
-    }
-    List<Position> stored = record.source().equals(query) ? record.positions() : List.of();
-    if (!stored.isEmpty() && record.phase() != Phase.STARTED) {
+    if (record.source().equals(query) && !record.positions().isEmpty()) {
       return CompletableFuture.completedFuture(record);
     }
     ProjectionRecord current = record.withSource(query);
@@ -104,19 +96,9 @@ final class QueryStart {
     Phase phase = record.offset().isEmpty() ? Phase.STARTED : Phase.SAVED;
     return resolved
         .computeIfAbsent(start, resolve)
-        .thenApply(offset -> earlierOf(offsets.codec.positionsOf(offset, query), stored))
-        .thenApply(positions -> current.withProgress(phase, positions, List.of()));
-  }
-
-  /**
-   * Returns the earlier start in each partition. A provider that starts at the present time thus
-   * skips nothing by a restart, and a corrected provider is not bound by its predecessor's choice.
-   */
-  private static List<Position> earlierOf(List<Position> requested, List<Position> stored) {
-    Map<Integer, Position> earliest = new TreeMap<>();
-    Stream.concat(stored.stream(), requested.stream())
-        .forEach(it -> earliest.merge(it.partition(), it, BinaryOperator.minBy(LOG_ORDER)));
-    return List.copyOf(earliest.values());
+        .thenApply(
+            offset ->
+                current.withProgress(phase, offsets.codec.positionsOf(offset, query), List.of()));
   }
 
   /**

@@ -23,6 +23,9 @@ public interface QueryObserver extends Attributes.Attribute {
    */
   boolean attach();
 
+  /** Reports a query by persistence ID, whose progress no observer can follow. */
+  void noteEntityQuery();
+
   /** Returns the name of the projection, under which the query reads the journal. */
   String projectionName();
 

@@ -6,6 +6,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.projection.QueryObserver;
 import io.tidemark.entities.internal.reader.PurgeFilterStage;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
@@ -69,13 +70,23 @@ public final class JournalSources {
   public <T> Source<T, NotUsed> failOnPurge(
       StreamId id, Function<LogPosition, Source<T, NotUsed>> query) {
     SharedJournalReader reader = SharedJournalReader.of(stores);
-    return lazySource(
-        it ->
-            reader
-                .scan(
-                    stores.journal().partitionOf(id), ScanRequest.positionCheck(LogPosition.START))
-                .thenApply(
-                    page -> query.apply(page.end()).via(newPurgeFailureStage(id, page.end()))));
+    Source<T, NotUsed> source =
+        lazySource(
+            it ->
+                reader
+                    .scan(
+                        stores.journal().partitionOf(id),
+                        ScanRequest.positionCheck(LogPosition.START))
+                    .thenApply(
+                        page -> query.apply(page.end()).via(newPurgeFailureStage(id, page.end()))));
+    return Source.<T, NotUsed>fromMaterializer(
+            (materializer, attributes) -> {
+              attributes
+                  .getAttribute(QueryObserver.class)
+                  .ifPresent(QueryObserver::noteEntityQuery);
+              return source;
+            })
+        .mapMaterializedValue(started -> NotUsed.getInstance());
   }
 
   private <T> PurgeFilterStage<T> newPurgeFailureStage(StreamId id, LogPosition logEnd) {
