@@ -23,6 +23,7 @@ import akka.projection.RunningProjection;
 import akka.projection.RunningProjectionManagement;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
 import akka.projection.javadsl.ProjectionManagement;
+import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.JournalQueries;
 import io.tidemark.entities.Notebook;
@@ -393,6 +394,27 @@ class RegisteredProjectionTest {
     start("Corrected", "0", "Corrected");
 
     eventually().until(() -> seen.contains("old"));
+  }
+
+  @Test
+  void a_refused_provider_that_has_asked_for_a_later_start_does_not_move_the_stored_offset() {
+    ProjectionId id = startAndCatchUp("Jump");
+    projections.stopAll();
+    entity("Jump|1").write("backlog");
+    entity("Jump|2").write("purged");
+    Offset end =
+        result(currentEvents("Jump", Offset.noOffset()).runWith(Sink.last(), system)).offset();
+    startWithProvider(
+        id, stored -> liveEvents("Jump", 0, 1023, end), it -> Offset.sequence(it.sequenceNr()));
+    projections.awaitManageable(id);
+
+    result(journal.purge("Jump|2"));
+    entity("Jump|2").write("last");
+    eventually().until(projections::failures, it -> it.contains("another kind of offset"));
+    projections.stopAll();
+
+    start("Jump", "0", "Jump");
+    eventually().until(() -> seen.containsAll(List.of("backlog", "purged", "last")));
   }
 
   @Test

@@ -1,5 +1,7 @@
 package io.tidemark.projection.internal;
 
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
 import akka.persistence.query.Offset;
 import akka.stream.KillSwitches;
 import akka.stream.SharedKillSwitch;
@@ -58,6 +60,13 @@ final class OffsetWriter implements QueryObserver {
   private final AtomicBoolean hasQuery = new AtomicBoolean();
   private volatile boolean hasQueryEmitted;
   private volatile boolean hasEntityQuery;
+
+  /**
+   * Whether the provider was given an offset and has asked for another one. Its query then begins
+   * there, as with Akka's offset stores, but only a processed element may move the stored
+   * positions.
+   */
+  private volatile boolean ignoresOffset;
 
   /** Whether the provider has started a query that this writer cannot track. */
   private volatile boolean isMixed;
@@ -208,7 +217,7 @@ final class OffsetWriter implements QueryObserver {
   private void refuseProviderIf(boolean breaksRule) {
     if (breaksRule) {
       throw new IllegalStateException(
-          "%s could skip events, because its source provider has started a second query, runs its query separately, or uses another kind of offset. Let the provider return one query by tag or by slices with that query's offsets, and nothing else. If the projection has changed its source, give it a new name"
+          "%s could skip events, because its source provider has started a second query, runs its query separately, reads by persistence ID, or uses another kind of offset. Let the provider return one query by tag or by slices with that query's offsets, and nothing else. If the projection has processed nothing yet, or has changed its source, also give it a new name"
               .formatted(offsets.id.describe()));
     }
   }
@@ -220,6 +229,7 @@ final class OffsetWriter implements QueryObserver {
       Query startingQuery,
       Offset requested,
       Function<Offset, CompletionStage<Offset>> resolve) {
+    ignoresOffset = !providerOffset.map(requested::equals).orElse(true);
     var start = new QueryStart(offsets, migratedProgress, requested, providerOffset, resolve);
     var reader = new JournalRegistration(journal, offsets.id.name(), startingQuery, closed);
     return runInOrder(
@@ -233,8 +243,9 @@ final class OffsetWriter implements QueryObserver {
                     query = startingQuery;
                     reader.followSavedOffsets(this::trackingRecords);
                     offsets.markQueryStarted();
-                    return start.offsetOrOverride(
-                        offsets.offsetAtPositionsOf(records, startingQuery));
+                    return ignoresOffset
+                        ? resolve.apply(requested)
+                        : completedFuture(offsets.offsetAtPositionsOf(records, startingQuery));
                   });
         });
   }
@@ -339,7 +350,7 @@ final class OffsetWriter implements QueryObserver {
       progress.recordEmitted(observed.offset());
       return List.of(element);
     }
-    if (progress.recordAdvanced(observed.offset())) {
+    if ((hasQueryEmitted || !ignoresOffset) && progress.recordAdvanced(observed.offset())) {
       saveUnemittedProgress()
           .exceptionally(
               failure -> {
@@ -365,7 +376,7 @@ final class OffsetWriter implements QueryObserver {
             progress
                 .takeOffsetToSave()
                 .map(offset -> savePositions(offset, /* isAfterElement= */ false))
-                .orElseGet(() -> CompletableFuture.completedFuture(null)));
+                .orElseGet(() -> completedFuture(null)));
   }
 
   /** Saves the offset of an element that the projection has processed. */
@@ -407,7 +418,7 @@ final class OffsetWriter implements QueryObserver {
     List<Position> positions =
         reached.stream().filter(it -> old.positionIn(it.partition()).isPresent()).toList();
     if (positions.stream().allMatch(it -> hasPosition(old, it))) {
-      return CompletableFuture.completedFuture(old);
+      return completedFuture(old);
     }
     // As in Akka's stores, a projection has no offset until its first element is saved.
     Phase phase = isAfterElement ? Phase.SAVED : old.phase();
@@ -439,7 +450,7 @@ final class OffsetWriter implements QueryObserver {
   private CompletionStage<ProjectionRecord> write(ProjectionRecordId id, ProjectionRecord record) {
     StoredProjection old = requireOwned(id);
     if (old.record().equals(record)) {
-      return CompletableFuture.completedFuture(record);
+      return completedFuture(record);
     }
     return offsets
         .store

@@ -21,8 +21,7 @@ import java.util.function.Function;
  * <p>After the ranges of slices have changed, the partitions of one instance can have different
  * histories, which a single offset cannot express. For each record, the first of these applies: the
  * record's own positions, the offset that an operator has set, the positions that a journal
- * migration has carried over, and the offset that the source provider asks for. A provider that was
- * given an offset and asks for another one overrides them all, as with Akka's own offset stores.
+ * migration has carried over, and the offset that the source provider asks for.
  */
 final class QueryStart {
   private final InstanceOffsets offsets;
@@ -53,13 +52,6 @@ final class QueryStart {
     this.requested = requested;
     this.given = given;
     this.resolve = resolve;
-  }
-
-  /** Returns where the query begins, given the offset at the positions of all its records. */
-  CompletionStage<Offset> offsetOrOverride(Offset stored) {
-    return given.map(requested::equals).orElse(true)
-        ? CompletableFuture.completedFuture(stored)
-        : resolved.computeIfAbsent(requested, resolve);
   }
 
   /**
