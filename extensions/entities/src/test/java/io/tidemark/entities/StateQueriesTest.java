@@ -14,7 +14,7 @@ import akka.persistence.query.UpdatedDurableState;
 import akka.stream.Attributes;
 import akka.stream.javadsl.Sink;
 import io.tidemark.entities.internal.journal.JournalStores;
-import io.tidemark.entities.internal.projection.QueryObserver;
+import io.tidemark.entities.internal.query.QueryObserver;
 import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;

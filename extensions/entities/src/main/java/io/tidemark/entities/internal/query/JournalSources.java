@@ -6,7 +6,6 @@ import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.entities.internal.journal.JournalStores;
-import io.tidemark.entities.internal.projection.QueryObserver;
 import io.tidemark.entities.internal.reader.PurgeFilterStage;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.QueryStartPosition;

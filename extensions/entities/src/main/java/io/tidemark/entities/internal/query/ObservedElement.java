@@ -1,4 +1,4 @@
-package io.tidemark.entities.internal.projection;
+package io.tidemark.entities.internal.query;
 
 import akka.persistence.query.Offset;
 import java.util.List;
