@@ -14,6 +14,11 @@
       <version>${revision}</version>
     </dependency>
     <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-backup</artifactId>
+      <version>${revision}</version>
+    </dependency>
+    <dependency>
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-cluster-sharding-typed_2.13</artifactId>
       <version>2.8.5</version>

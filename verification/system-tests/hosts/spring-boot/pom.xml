@@ -29,5 +29,10 @@
       <artifactId>tidemark-entities</artifactId>
       <version>${revision}</version>
     </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-backup</artifactId>
+      <version>${revision}</version>
+    </dependency>
   </dependencies>
 </project>
