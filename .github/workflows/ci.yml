@@ -82,5 +82,5 @@ jobs:
           distribution: temurin
           java-version: 17
           cache: maven
-      - run: mvn -B compile -pl extensions/entities -am -Dmaven.test.skip
+      - run: mvn -B compile -pl extensions/entities,extensions/backup -am -Dmaven.test.skip
       - run: verification/system-tests/hosts/run plain
