@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * What a partition stores in its log about one outbox or projection.
  *
  * @param limit the compaction limit: the offset below which the reader has processed everything, or
- *     {@link #NO_LIMIT}
+ *     {@link Long#MAX_VALUE} if the reader is retired
  * @param beganAt the end of the log when the reader registered or was rewound. Only later purges
  *     leave it their events
  * @param activeSinceMs when the reader registered or was resumed, which is the earliest time from
