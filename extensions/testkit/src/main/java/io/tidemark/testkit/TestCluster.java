@@ -128,8 +128,9 @@ public abstract class TestCluster
   public abstract List<String> addresses();
 
   /**
-   * Crashes a node, as SIGKILL does. The node keeps its files, but does not hand over leadership of
-   * its partitions.
+   * Crashes a node, which keeps its files, but does not hand over leadership of its partitions. A
+   * process receives SIGKILL. Within one JVM, the node's actor system is terminated instead, so its
+   * actors still receive {@code PostStop}, and a last write may succeed.
    */
   public abstract void kill(int id);
 
