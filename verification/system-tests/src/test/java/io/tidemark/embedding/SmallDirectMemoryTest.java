@@ -8,6 +8,7 @@ import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
@@ -27,7 +28,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -59,7 +59,7 @@ class SmallDirectMemoryTest {
     private static void writeAndRead(ActorSystem<Void> system, String topic) {
       result(Tidemark.get(system).whenReady());
       TidemarkClient client = Tidemark.get(system).client();
-      result(client.createTopic(topic, 1, 3, Map.of()));
+      result(client.ensureTopic(NewTopic.of(topic, 1, 3)));
       var producer =
           Producer.create(
               ProducerSettings.create(client, Serializer.string(), Serializer.string()));
