@@ -37,6 +37,8 @@ public final class ProjectionExample {
         failure-detector.acceptable-heartbeat-pause = 3 s
         split-brain-resolver.stable-after = 1 s
         sharded-daemon-process.keep-alive-interval = 1 s
+        # If a node dies while sharding moves a projection away from it, the move waits this long.
+        sharded-daemon-process.sharding.handoff-timeout = 10 s
       }
       """;
 
