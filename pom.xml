@@ -31,7 +31,6 @@
     <module>extensions/entities</module>
     <module>extensions/kafka-protocol</module>
     <module>extensions/management</module>
-    <module>extensions/migration</module>
     <module>extensions/projection</module>
     <module>extensions/s3</module>
     <module>extensions/scaladsl</module>
@@ -80,15 +79,11 @@
     <akka.multi-node.version>2.8.3</akka.multi-node.version>
     <micrometer.version>1.18.1</micrometer.version>
     <opentelemetry.version>1.68.0</opentelemetry.version>
-    <akka.jdbc.version>5.2.1</akka.jdbc.version>
-    <akka.r2dbc.version>1.1.2</akka.r2dbc.version>
-    <akka.r2dbc.projection.version>1.4.0</akka.r2dbc.projection.version>
     <akka.projection.version>1.4.0</akka.projection.version>
     <akka.management.version>1.4.0</akka.management.version>
     <!-- akka -->
     <akka.http.version>10.5.3</akka.http.version>
     <!-- /akka -->
-    <r2dbc.driver.version>1.0.1.RELEASE</r2dbc.driver.version>
     <h2.version>2.5.252</h2.version>
     <logback.version>1.6.10</logback.version>
     <!-- For Logback. The modules use only what version 1.7 has, too. -->
@@ -183,11 +178,6 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-entities</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-migration</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

@@ -18,7 +18,6 @@
         <exclude>io.airlift:aircompressor:(,2.0.3)</exclude> <!-- CVE-2025-67721 -->
         <exclude>org.apache.kafka:kafka-clients:(,3.9.2),[4.0.0,4.0.2),[4.1.0,4.1.2)</exclude> <!-- CVE-2026-35554 -->
         <exclude>org.bitbucket.b_c:jose4j:(,0.9.6)</exclude> <!-- CVE-2024-29371 -->
-        <exclude>org.postgresql:postgresql:(,42.7.7)</exclude> <!-- CVE-2025-49146 -->
         <exclude>org.xerial.snappy:snappy-java:(,1.1.10.10)</exclude> <!-- CVE-2026-93451 -->
         <!-- akka -->
         <exclude>com.typesafe.akka:akka-actor_2.13:(,2.8.1)</exclude> <!-- CVE-2023-31442 -->

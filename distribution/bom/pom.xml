@@ -81,11 +81,6 @@
       </dependency>
       <dependency>
         <groupId>io.tidemark</groupId>
-        <artifactId>tidemark-migration</artifactId>
-        <version>${project.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>io.tidemark</groupId>
         <artifactId>tidemark-machines</artifactId>
         <version>${project.version}</version>
       </dependency>

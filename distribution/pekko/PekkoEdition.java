@@ -44,22 +44,14 @@ public final class PekkoEdition {
       Pattern.compile(
           "docs/(how-to/pekko\\.md|reference/versions\\.md|adr/0001-.*|performance-log\\.md)|.*/resources/formats/.*");
 
-  /**
-   * The texts that are left out: those about Akka alone, and the tests that need the R2DBC plugin,
-   * unless {@code check r2dbc} asks for them.
-   */
+  /** The texts that are left out, because they are about Akka alone. */
   private static final Pattern OMITTED =
-      Pattern.compile(
-          "<!-- (%s) -->.*?<!-- /\\1 -->"
-              .formatted(Boolean.getBoolean("pekko.r2dbc") ? "akka" : "akka|r2dbc"),
-          Pattern.DOTALL);
+      Pattern.compile("<!-- akka -->.*?<!-- /akka -->", Pattern.DOTALL);
 
   /** One build runs on all versions 1.x. Pekko 2 needs a build of its own. */
   private static final String VERSION = System.getProperty("pekko.version", "1.7.0");
 
   private static final String PROJECTION_VERSION = "1.0.0";
-
-  private static final String R2DBC_VERSION = "1.2.0";
 
   /** The properties of the main pom.xml that have other values. */
   private static final Map<String, String> PROPERTIES =
@@ -71,10 +63,6 @@ public final class PekkoEdition {
               entry("akka.scala.version", "2.13.18"),
               entry("akka.tck.version", VERSION),
               entry("akka.multi-node.version", "1.4.0"),
-              entry("akka.jdbc.version", "1.1.1"),
-              entry("akka.r2dbc.version", R2DBC_VERSION),
-              entry("akka.r2dbc.projection.version", R2DBC_VERSION),
-              entry("r2dbc.driver.version", "1.0.7.RELEASE"),
               entry("akka.projection.version", PROJECTION_VERSION),
               entry("akka.projection.oldest.version", PROJECTION_VERSION),
               entry("akka.management.version", "1.1.1"),
@@ -119,8 +107,6 @@ public final class PekkoEdition {
           // The dependencies of sbt and Gradle.
           new Rule("\"io\\.tidemark(?=\" %|:tidemark-)", "\"io.tidemark.pekko"),
           new Rule("(val AkkaVersion = \")[\\d.]+", "$1" + VERSION),
-          // Only the R2DBC plugin has this table, so RULES_OF_R2DBC holds for it in all files.
-          new Rule("\\bakka_(?=projection_timestamp_offset_store)", ""),
           // Matches qualified class names. Other dotted names are settings, whose prefix is just
           // "pekko".
           new Rule("\\bakka(?=(\\.[a-z]\\w*)*\\.[A-Z])", "org.apache.pekko"),
@@ -133,16 +119,6 @@ public final class PekkoEdition {
           new Rule("Akka", "Pekko"),
           // The file for migrations and the first decision record keep their names.
           new Rule("(?<!tidemark-from-|0001-)akka(?!#)", "pekko"));
-
-  /**
-   * The tables of Pekko's R2DBC projections have no prefix, whereas those of its JDBC projections
-   * begin with "pekko_". This rule applies to files that have "r2dbc" in their names, and to the
-   * tests that are marked with it.
-   */
-  private static final List<Rule> RULES_OF_R2DBC = List.of(new Rule("\\bakka_(?=projection_)", ""));
-
-  private static final Pattern R2DBC_TESTS =
-      Pattern.compile("<!-- r2dbc -->.*?<!-- /r2dbc -->", Pattern.DOTALL);
 
   private static final List<Rule> RULES_OF_PEKKO_2 =
       List.of(
@@ -266,13 +242,6 @@ public final class PekkoEdition {
     if (path.equals("pom.xml")) {
       text = withProperties(text);
     }
-    if (path.matches("(?i).*r2dbc[^/]*")) {
-      text = apply(RULES_OF_R2DBC, text);
-    }
-    text =
-        R2DBC_TESTS
-            .matcher(text)
-            .replaceAll(block -> Matcher.quoteReplacement(apply(RULES_OF_R2DBC, block.group())));
     text = apply(RULES, text);
     if (!VERSION.startsWith("1.")) {
       text = apply(RULES_OF_PEKKO_2, text);

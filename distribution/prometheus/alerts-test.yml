@@ -31,7 +31,6 @@ tests:
       - {eval_time: 700m, alertname: TidemarkCompactionOverdue, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkMachinesAreFaulty, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkGroupStalled, exp_alerts: []}
-      - {eval_time: 700m, alertname: TidemarkProjectionStalled, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkNoController, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkPartitionsOffline, exp_alerts: []}
       - {eval_time: 700m, alertname: TidemarkPartitionsUnderMinIsr, exp_alerts: []}
@@ -122,14 +121,6 @@ tests:
       - {series: 'tidemark_group_stalled_seconds{instance="a",group="billing"}', values: '0+60x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkGroupStalled", alertstate="firing", severity="warning"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 1}]}
-  - name: TidemarkProjectionStalled
-    interval: 1m
-    input_series:
-      - {series: 'tidemark_projection_failing{instance="a",projection="totals"}', values: '1x20'}
-      - {series: 'tidemark_projection_failing{instance="b",projection="totals"}', values: '1x20'}
-      - {series: 'tidemark_projection_failing{instance="a",projection="recovered"}', values: '0x7 1 1 0x10'}
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="TidemarkProjectionStalled", alertstate="firing", severity="warning"})', eval_time: 9m, exp_samples: [{labels: '{}', value: 1}]}
   - name: TidemarkCompactionFails
     interval: 1m
     input_series:
@@ -142,13 +133,6 @@ tests:
       - {series: 'tidemark_compaction_overdue_seconds{instance="a"}', values: '0+60x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkCompactionOverdue", alertstate="firing", severity="warning"})', eval_time: 18m, exp_samples: [{labels: '{}', value: 1}]}
-  - name: TidemarkReaderFallsBehind
-    interval: 1m
-    input_series:
-      - {series: 'tidemark_reader_wait_ratio{instance="a", topic="__journal", reader="projection/paused"}', values: '0.3x20'}
-      - {series: 'tidemark_reader_wait_ratio{instance="a", topic="__journal", reader="outbox/busy"}', values: '0.01x20'}
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="TidemarkReaderFallsBehind", alertstate="firing", severity="warning"})', eval_time: 8m, exp_samples: [{labels: '{}', value: 1}]}
   - name: TidemarkVoterLost
     interval: 1m
     input_series:

@@ -96,13 +96,6 @@ groups:
         annotations:
           summary: 'Group {{ $labels.group }} has lag, and has not moved for {{ $value | humanizeDuration }}'
           description: Its consumer hangs, or fails on a record. The dashboard names the member and the offset.
-      - alert: TidemarkProjectionStalled
-        expr: max by (namespace, job, projection) (tidemark_projection_failing) > 0
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: 'Projection {{ $labels.projection }} keeps failing, or its handler does not complete'
-          description: Its read model is getting out of date. The command 'tidemark status' names the event and the cause.
       - alert: TidemarkMachinesAreFaulty
         expr: tidemark_machines_unavailable > 0 or increase(tidemark_machines_divergences_total[15m]) > 0
         for: 1m
@@ -152,13 +145,6 @@ groups:
         annotations:
           summary: 'Compaction on {{ $labels.instance }} is {{ $value | humanizeDuration }} overdue'
           description: Replaced and deleted values stay on the disk. The dashboard names the partition and the reason.
-      - alert: TidemarkReaderFallsBehind
-        expr: max by (namespace, job, topic, reader) (tidemark_reader_wait_ratio) > 0.25
-        for: 5m
-        labels: {severity: warning}
-        annotations:
-          summary: '{{ $labels.reader }} has used up {{ $value | humanizePercentage }} of the time for which compaction of {{ $labels.topic }} waits'
-          description: At 100 %, the deleted events that it has not processed are erased, and it fails. Let it catch up, or retire it with 'tidemark reader retire'.
       - alert: TidemarkBackupOverdue
         # Raise the limit if you have raised tidemark.backup.interval or upload-interval.
         expr: max by (namespace, job) (tidemark_backup_age_seconds) > 900

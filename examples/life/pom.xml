@@ -33,12 +33,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-projection</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.lightbend.akka</groupId>
-      <artifactId>akka-projection-eventsourced_2.13</artifactId>
-      <version>1.4.0</version>
+      <artifactId>tidemark-machines</artifactId>
     </dependency>
     <dependency>
       <groupId>com.typesafe.akka</groupId>

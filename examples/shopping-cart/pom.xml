@@ -6,7 +6,7 @@
   <groupId>io.tidemark.example</groupId>
   <artifactId>example-shopping-cart</artifactId>
   <version>1</version>
-  <description>Sharded carts with a projection and an outbox, without a database</description>
+  <description>Sharded carts with a read model and published orders, without a database</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -38,12 +38,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-projection</artifactId>
-    </dependency>
-    <dependency>
-      <groupId>com.lightbend.akka</groupId>
-      <artifactId>akka-projection-eventsourced_2.13</artifactId>
-      <version>1.4.0</version>
+      <artifactId>tidemark-machines</artifactId>
     </dependency>
     <dependency>
       <groupId>com.typesafe.akka</groupId>

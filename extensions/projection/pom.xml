@@ -11,7 +11,7 @@
   </parent>
   <artifactId>tidemark-projection</artifactId>
   <name>Tidemark projection</name>
-  <description>An offset store for Akka Projections, and topics as their source</description>
+  <description>Topics as a source for Akka Projections</description>
 
   <properties>
     <module.name>io.tidemark.projection</module.name>
@@ -21,12 +21,6 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-client</artifactId>
-    </dependency>
-    <!-- Only the offset store needs it. An application that reads topics as a client runs no node. -->
-    <dependency>
-      <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-entities</artifactId>
-      <optional>true</optional>
     </dependency>
     <!-- Akka Projections ask for older ones. Maven takes the nearest, so an application needs these here. -->
     <dependency>
@@ -64,29 +58,6 @@
         <dependency>
           <groupId>io.tidemark</groupId>
           <artifactId>tidemark-testkit</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-backup</artifactId>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-entities</artifactId>
-          <version>${project.version}</version>
-          <type>test-jar</type>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>com.lightbend.akka</groupId>
-          <artifactId>akka-projection-eventsourced_${scala.binary}</artifactId>
-          <version>${akka.projection.version}</version>
-          <scope>test</scope>
-        </dependency>
-        <dependency>
-          <groupId>io.tidemark</groupId>
-          <artifactId>tidemark-migration</artifactId>
           <scope>test</scope>
         </dependency>
         <!-- A store of offsets, as applications have one. -->

@@ -43,7 +43,7 @@
       <groupId>com.fasterxml.jackson.module</groupId>
       <artifactId>jackson-module-scala_${scala.binary}</artifactId>
     </dependency>
-    <!-- Only Outbox needs it. -->
+    <!-- Only JournalSharding needs it. -->
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-entities</artifactId>

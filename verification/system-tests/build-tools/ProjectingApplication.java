@@ -1,50 +1,30 @@
 package shop;
 
-import akka.Done;
+import akka.stream.javadsl.Sink;
+
 import akka.actor.typed.ActorSystem;
-import akka.actor.typed.Props;
 import akka.persistence.query.Offset;
-import akka.projection.ProjectionBehavior;
-import akka.projection.ProjectionId;
 import akka.projection.eventsourced.EventEnvelope;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
-import akka.projection.javadsl.Handler;
-import akka.projection.javadsl.ProjectionManagement;
 import io.tidemark.entities.JournalQueries;
-import io.tidemark.projection.TidemarkProjection;
-import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
 import shop.Application.Deposit;
 
-/** Runs {@link Application}, and then a projection that stores its offset in Tidemark. */
+/** Runs {@link Application}, and then reads its event through a source provider of Projections. */
 public final class ProjectingApplication {
   public static void main(String[] args) {
     Application.run(ProjectingApplication::project);
   }
 
   private static void project(ActorSystem<?> system) {
-    ProjectionId id = ProjectionId.of("totals", "deposits");
-    CompletableFuture<Deposit> handled = new CompletableFuture<>();
-    Handler<EventEnvelope<Deposit>> handler =
-        Handler.fromFunction(
-            envelope -> {
-              handled.complete(envelope.event());
-              return CompletableFuture.completedFuture(Done.getInstance());
-            });
-    var events =
+    var provider =
         EventSourcedProvider.<Deposit>eventsByTag(system, JournalQueries.IDENTIFIER, "deposits");
-    var projection = TidemarkProjection.atLeastOnce(id, events, () -> handler);
-    system.systemActorOf(ProjectionBehavior.create(projection), "totals", Props.empty());
-    System.out.println("Projected: " + Application.await(handled));
-
-    // TestedVersionsTest ends this process if the offset is never stored.
-    Optional<Offset> stored = Optional.empty();
-    while (stored.isEmpty()) {
-      LockSupport.parkNanos(Duration.ofMillis(100).toNanos());
-      stored = Application.await(ProjectionManagement.get(system).<Offset>getOffset(id));
-    }
-    System.out.println("Stored: " + stored.get().getClass().getSimpleName());
+    var events =
+        Application.await(
+            provider.source(() -> CompletableFuture.completedFuture(Optional.empty())));
+    EventEnvelope<Deposit> first = Application.await(events.runWith(Sink.head(), system));
+    System.out.println("Projected: " + first.event());
+    System.out.println("Offset: " + provider.extractOffset(first).getClass().getSimpleName());
   }
 }

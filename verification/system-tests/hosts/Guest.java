@@ -22,7 +22,6 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.entities.JournalQueries;
-import io.tidemark.entities.Outbox;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.ExternalCall;
 import io.tidemark.machines.ExternalCalls;
@@ -136,7 +135,7 @@ public final class Guest {
     return ClusterSharding.get(system).start("Visits", Props.create(Visits.class), byMessage);
   }
 
-  /** An external call writes to an entity, and an outbox publishes the result to a topic. */
+  /** An external call writes to an entity, and a query publishes its event to a topic. */
   private static void useStreams(ActorSystem system, int round) throws Exception {
     TidemarkClient client = Tidemark.get(system).client();
     String name = "visitor-" + round;
@@ -147,13 +146,12 @@ public final class Guest {
 
     var calls = ExternalCalls.on(Visit.class, visit -> visit(system, visit.name()));
     var invitations = Machines.get(system).init(INVITATION, calls);
-    Outbox outbox =
-        Outbox.start(
-            invitations,
-            "replies",
-            producer,
-            (visitor, visited) -> List.of(new ProducerRecord<>(visitor, visitor, "visited")));
     await(invitations.refFor(name).ask(new Invite(name)));
+    await(
+        JournalQueries.get(system)
+            .eventsByPersistenceId(id, 1, 1)
+            .map(envelope -> new ProducerRecord<>(name, name, "visited"))
+            .runWith(Producer.plainSink(producer), system));
     var group = consumer.withGroupId(name).withOffsetReset(ConsumerSettings.OffsetReset.EARLIEST);
     var received = new CompletableFuture<String>();
     var consuming =
@@ -168,7 +166,6 @@ public final class Guest {
             .run(system);
     expect("visited", await(received));
     await(consuming.drainAndShutdown());
-    await(outbox.stop());
     expect(name, await(JournalQueries.get(system).loadEnvelope(id, 1)).event());
 
     var record = new ProducerRecord<>(name, name, "left");

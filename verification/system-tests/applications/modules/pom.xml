@@ -34,11 +34,6 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-migration</artifactId>
-      <version>0.1.0-SNAPSHOT</version>
-    </dependency>
-    <dependency>
-      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-kafka-protocol</artifactId>
       <version>0.1.0-SNAPSHOT</version>
     </dependency>

@@ -169,9 +169,8 @@ public final class Tidemark implements Extension {
 
   /**
    * Tells the node that the application has finished starting. Call it last, after you have started
-   * your state machine types, entities, outboxes and projections. The health check {@code /ready}
-   * fails until then, so a rolling update stops at the first node if a release fails during its
-   * startup.
+   * your state machine types, entities and projections. The health check {@code /ready} fails until
+   * then, so a rolling update stops at the first node if a release fails during its startup.
    *
    * <p>Only a node that opens the management port needs this call. It does not affect {@link
    * #isReady} or requests, and calling it again has no further effect.

@@ -45,7 +45,7 @@ class ApiTest {
       """
       Acl Backup BackupProgress CommittableMessage Consumer.DrainingControl ConsumerEvent.Assigned
       ConsumerEvent.Lost ConsumerEvent.OutOfRange ConsumerEvent.Revoked ConsumerEvent.Truncated
-      ConsumerRecord EventPosition Header JournalMigration.Plugins NewTopic
+      ConsumerRecord Header NewTopic
       ProducerBehavior.Failed ProducerBehavior.Flush
       ProducerBehavior.Send ProducerBehavior.Sent ProducerMessage ProducerMessage.Result
       ProducerRecord StartPosition.At StartPosition.Earliest StartPosition.Latest
@@ -111,7 +111,7 @@ class ApiTest {
   void each_public_type_of_a_module_that_may_change_is_marked() throws IOException {
     List<Path> unmarked = new ArrayList<>();
     for (String name : packages) {
-      if (name.matches("io\\.tidemark\\.(projection|migration|management|testkit)\\b.*")) {
+      if (name.matches("io\\.tidemark\\.(projection|management|testkit)\\b.*")) {
         list(foldersOf(name).get(0)).stream()
             .filter(Files::isRegularFile)
             .filter(source -> ProjectTree.read(source).contains("\npublic "))

@@ -118,17 +118,9 @@ class DispatchTest {
               "they name no writer",
               "EventsDeleted LargeValuePart SnapshotPart SnapshotRange"),
           new Exemption(
-              "TidemarkJournal JournalRecord",
-              "they name no writer, and have no events",
-              "EventsDeleted LargeValuePart SnapshotPart SnapshotRange"),
-          new Exemption(
               "EventStore JournalRecord",
               "they have no events",
               "EventsDeleted SnapshotPart SnapshotRange State"),
-          new Exemption(
-              "ProjectionBacklog JournalRecord",
-              "a query emits nothing for them",
-              "EventsDeleted LargeValuePart SnapshotPart SnapshotRange"),
           new Exemption(
               "EventReplay JournalRecord",
               "they neither give nor delete events",

@@ -13,10 +13,8 @@ import akka.actor.typed.MessageAdaptionFailure;
 import akka.persistence.Persistence;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.NewTopic;
-import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.NodeFailure;
-import io.tidemark.entities.Outbox;
 import io.tidemark.machines.Machines;
 import io.tidemark.management.internal.LivenessCheck;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
@@ -150,20 +148,6 @@ class FailingActorsTest {
     until(() -> KIT.node(1) != system);
     assertTrue(reason.matches("Tidemark's actor /system/" + path + ".* has failed: .*"), reason);
     assertFalse(await(looksWell));
-  }
-
-  @Test
-  void killing_the_stream_actor_of_an_outbox_fails_the_node() {
-    ActorSystem<Void> system = KIT.node(1);
-    Tidemark node = Tidemark.get(system);
-    var producer = ProducerSettings.create(node.client(), Serializer.string(), Serializer.string());
-    Outbox.start(system, "o", "A", producer, event -> List.of());
-    send(system, "Materializers/.*/flow-.*", Kill.getInstance());
-
-    assertEquals(NodeFailure.Reason.INTERNAL_ERROR, await(node.whenFailed()).reason());
-    String reason = await(node.whenFailed()).message();
-    until(() -> KIT.node(1) != system);
-    assertTrue(reason.contains("outbox o"), reason);
   }
 
   private static void useAllModules(ActorSystem<Void> system) {

@@ -17,8 +17,6 @@ import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
-import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
-import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
@@ -27,7 +25,6 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.SinceFeatureLevel;
 import io.tidemark.internal.wire.ControlMessage;
@@ -99,9 +96,6 @@ class FormatLevelsTest {
           JournalRecord.class,
           ScanRequest.class,
           ScanPage.class,
-          ProjectionRecordId.class,
-          ProjectionRecord.class,
-          Registration.class,
           NodeReport.class);
 
   @Test

@@ -159,16 +159,10 @@ class SourcesTest {
             "management.internal.monitor.NodeReportServer",
             "entities.internal.failover.LateNodeStarter",
             // The downing provider's actor restarts, as it does under Akka's own supervision.
-            "entities.internal.failover.DowningProviderSwitch",
-            // Its actor only exists, so that a successor can ask for it, and cannot fail.
-            "projection.internal.ProjectionInstance",
-            // It lives for one call.
-            "migration.internal.journal.PersistencePluginClient"),
+            "entities.internal.failover.DowningProviderSwitch"),
         namesOf(inNodes(spawns + "(?![^;(]*ActorFailurePolicy\\.\\w+\\s*\\.supervise)")));
     assertEquals(
-        Set.of(
-            "internal.supervision.FatalFailureMonitor",
-            "migration.internal.journal.PersistencePluginClient"),
+        Set.of("internal.supervision.FatalFailureMonitor"),
         namesOf(
             inNodes("extends (AbstractActor|AsyncWriteJournal|SnapshotStore)")
                 .filter(it -> !it.code().contains(").watch("))));
@@ -198,8 +192,6 @@ class SourcesTest {
     assertEquals(
         Set.of(
             "internal.text.EscapingLogger",
-            // Only Akka Projections write to this logger, as they do with any offset store.
-            "projection.internal.ProjectionAttempt",
             // It escapes its own lines, and uses Akka's asynchronous logging.
             "entities.internal.failover.FailoverActor"),
         namesOf(

@@ -20,14 +20,12 @@ import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
 import io.tidemark.entities.internal.query.LatestRevisionLoader;
 import io.tidemark.entities.internal.query.PersistenceIdSources;
-import io.tidemark.entities.internal.query.QueryObserver;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalRecord.State;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.entityjournal.projection.ProjectionStore;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -129,38 +127,23 @@ final class JournalDurableStateStore
    */
   private Source<DurableStateChange<Object>, NotUsed> queryChanges(
       ScanFilter filter, Offset startOffset, QueryMode mode, Predicate<State> matches) {
-    OffsetQuery query = new OffsetQuery(stores, filter, startOffset, mode);
-    Source<DurableStateChange<Object>, NotUsed> plain =
-        query.source(() -> converter(mode, /* feedsProjection= */ false, matches));
-    if (mode != QueryMode.CURRENT) {
-      return plain;
-    }
-    return Source.<DurableStateChange<Object>, NotUsed>fromMaterializer(
-            (materializer, attributes) ->
-                attributes.getAttribute(QueryObserver.class).isEmpty()
-                    ? plain
-                    : query.source(() -> converter(mode, /* feedsProjection= */ true, matches)))
-        .mapMaterializedValue(started -> NotUsed.getInstance());
+    return new OffsetQuery(stores, filter, startOffset, mode)
+        .source(() -> converter(mode, matches));
   }
 
   private OffsetQuery.RecordConverter<DurableStateChange<Object>> converter(
-      QueryMode mode, boolean feedsProjection, Predicate<State> matches) {
-    LatestRevisionLoader revisionLoader = new LatestRevisionLoader(stores, mode, feedsProjection);
+      QueryMode mode, Predicate<State> matches) {
+    LatestRevisionLoader revisionLoader = new LatestRevisionLoader(stores, mode);
     return scanResult ->
         revisionLoader
             .stateToEmit(scanResult)
-            .thenApply(it -> toChangeFactories(scanResult.requireRecord(), it.filter(matches)));
+            .thenApply(it -> toChangeFactories(scanResult.record(), it.filter(matches)));
   }
 
-  /**
-   * Lists the IDs of durable states, including deleted states, which keep their revision. The
-   * states in which projections store their offsets are left out.
-   */
+  /** Lists the IDs of durable states, including deleted states, which keep their revision. */
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
-    return new PersistenceIdSources(stores, StreamId.Kind.STATE)
-        .pageOfIds(
-            afterId, limit, streamId -> !streamId.entityType().equals(ProjectionStore.ENTITY_TYPE));
+    return new PersistenceIdSources(stores, StreamId.Kind.STATE).pageOfIds(afterId, limit);
   }
 
   /**

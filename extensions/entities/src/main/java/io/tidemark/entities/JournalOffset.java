@@ -23,27 +23,8 @@ import org.jspecify.annotations.Nullable;
 public final class JournalOffset extends Offset {
   private final QueryPosition position;
 
-  /** The position of the element that carries this offset. It is not stored with the offset. */
-  private final @Nullable EventPosition element;
-
-  private JournalOffset(QueryPosition position, @Nullable EventPosition element) {
+  private JournalOffset(QueryPosition position) {
     this.position = position;
-    this.element = element;
-  }
-
-  /**
-   * Returns the position of an event, or of a change of durable state.
-   *
-   * @param offset the offset in the envelope that a query by tag or by slices has emitted
-   * @throws IllegalArgumentException for any other offset, including one that has been stored
-   */
-  public static EventPosition eventPositionOf(Offset offset) {
-    if (offset instanceof JournalOffset journalOffset && journalOffset.element != null) {
-      return journalOffset.element;
-    }
-    throw new IllegalArgumentException(
-        "%s identifies no event. Pass the offset of an envelope from a query by tag or by slices"
-            .formatted(offset));
   }
 
   /**
@@ -55,18 +36,18 @@ public final class JournalOffset extends Offset {
    */
   static JournalOffset startOf(Offset requested, JournalTopic journal, int minSlice, int maxSlice) {
     if (requested.equals(Offset.noOffset())) {
-      return new JournalOffset(QueryPosition.beginning(journal, minSlice, maxSlice), null);
+      return new JournalOffset(QueryPosition.beginning(journal, minSlice, maxSlice));
     }
     if (!(requested instanceof JournalOffset journalOffset)) {
       throw new IllegalArgumentException(
-          "%s is an offset of another journal. Give the projection a new name. To keep its read model after a journal migration, let it read from JournalQueries.AFTER_MIGRATION"
+          "%s is an offset of another journal. Start with NoOffset, or give the projection a new name"
               .formatted(requested));
     }
-    return new JournalOffset(journalOffset.position.narrowedTo(journal, minSlice, maxSlice), null);
+    return new JournalOffset(journalOffset.position.narrowedTo(journal, minSlice, maxSlice));
   }
 
   static JournalOffset fromBytes(ByteBuffer bytes) {
-    return new JournalOffset(QueryPosition.fromBytes(bytes), null);
+    return new JournalOffset(QueryPosition.fromBytes(bytes));
   }
 
   /** Returns where a query resumes, by partition. */
@@ -86,16 +67,7 @@ public final class JournalOffset extends Offset {
    * Returns a copy with a new position in one partition. See {@link QueryPosition#withPosition}.
    */
   JournalOffset withPosition(int partition, LogPosition nextPosition, int emittedElements) {
-    return new JournalOffset(position.withPosition(partition, nextPosition, emittedElements), null);
-  }
-
-  JournalOffset withElement(EventPosition emitted) {
-    return new JournalOffset(position, emitted);
-  }
-
-  /** Returns whether the query has emitted the whole record at this log offset. */
-  boolean isAfter(int partition, long offset) {
-    return position.isAfter(partition, offset);
+    return new JournalOffset(position.withPosition(partition, nextPosition, emittedElements));
   }
 
   byte[] toBytes() {

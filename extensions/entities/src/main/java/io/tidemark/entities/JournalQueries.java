@@ -81,21 +81,12 @@ public class JournalQueries
   /** The ID of the read journal plugin, for {@code PersistenceQuery} and Akka Projections. */
   public static final String IDENTIFIER = "tidemark.entities.query";
 
-  /**
-   * The ID of a read journal plugin whose queries by tag and by slices omit the events that a
-   * journal migration has copied. Use it for a read model that already contains those events. These
-   * queries never start from snapshots.
-   */
-  public static final String AFTER_MIGRATION = "tidemark.entities.query-after-migration";
-
   private final ActorSystem<?> system;
   private final JournalStores stores;
   private final JournalSources sources;
   private final EventEnvelopeFactory envelopes;
-  private final boolean skipsMigrated;
 
   JournalQueries(JournalStores stores, JournalPluginSettings settings) {
-    this.skipsMigrated = settings.skipsMigrated();
     this.system = stores.system();
     this.stores = stores;
     this.sources = new JournalSources(stores);
@@ -111,8 +102,7 @@ public class JournalQueries
   }
 
   /**
-   * Returns the queries of another query plugin, such as {@link #AFTER_MIGRATION} or the plugin of
-   * an additional journal.
+   * Returns the queries of another query plugin, such as the plugin of an additional journal.
    *
    * @throws IllegalArgumentException if the configuration has no plugin with this ID
    */
@@ -204,7 +194,7 @@ public class JournalQueries
             () ->
                 scanResult ->
                     reader
-                        .loadEvents(scanResult.requireRecord(), skipsMigrated)
+                        .loadEvents(scanResult.record())
                         .thenApply(
                             events ->
                                 events.stream()
@@ -212,7 +202,7 @@ public class JournalQueries
                                     .flatMap(
                                         it ->
                                             envelopes
-                                                .<E>forEvent(scanResult.requireRecord().id(), it)
+                                                .<E>forEvent(scanResult.record().id(), it)
                                                 .stream())
                                     .toList()));
   }
@@ -274,9 +264,6 @@ public class JournalQueries
               int maxSlice,
               Offset offset,
               Function<S, E> transform) {
-    if (skipsMigrated) {
-      return currentEventsBySlices(entityType, minSlice, maxSlice, offset);
-    }
     return new OffsetQuery(
             stores,
             eventsAndSnapshotsFilter(entityType).inSlices(minSlice, maxSlice),
@@ -294,9 +281,6 @@ public class JournalQueries
               int maxSlice,
               Offset offset,
               Function<S, E> transform) {
-    if (skipsMigrated) {
-      return eventsBySlices(entityType, minSlice, maxSlice, offset);
-    }
     return new OffsetQuery(
             stores,
             eventsAndSnapshotsFilter(entityType).inSlices(minSlice, maxSlice),
@@ -388,8 +372,7 @@ public class JournalQueries
    */
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
-    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS)
-        .pageOfIds(afterId, limit, streamId -> true);
+    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).pageOfIds(afterId, limit);
   }
 
   /**

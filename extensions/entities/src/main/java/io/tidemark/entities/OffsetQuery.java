@@ -3,20 +3,14 @@ package io.tidemark.entities;
 import akka.NotUsed;
 import akka.persistence.query.Offset;
 import akka.persistence.query.TimestampOffset;
-import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.JournalStores;
-import io.tidemark.entities.internal.query.ObservedElement;
-import io.tidemark.entities.internal.query.QueryObserver;
 import io.tidemark.entities.internal.query.QueryStartTime;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
-import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
-import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.entityjournal.projection.ProjectionSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -48,66 +42,14 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
   }
 
   /**
-   * Returns the query's stream. If the query feeds a projection whose offsets Tidemark stores, it
-   * also reports its progress to that projection's {@link QueryObserver}.
+   * Returns the query's stream.
    *
    * @param converterFactory creates a converter for each materialization
    */
   <T> Source<T, NotUsed> source(Supplier<RecordConverter<T>> converterFactory) {
-    Source<T, NotUsed> unobserved =
-        startTimeOf(startOffset)
-            .map(time -> sourceFromTime(time, converterFactory))
-            .orElseGet(() -> sourceFromOffset(startOf(startOffset), converterFactory));
-    return Source.<T, NotUsed>fromMaterializer(
-            (materializer, attributes) ->
-                attributes
-                    .getAttribute(QueryObserver.class)
-                    .filter(QueryObserver::attach)
-                    .map(observer -> observedSource(observer, converterFactory))
-                    .orElse(unobserved))
-        .mapMaterializedValue(started -> NotUsed.getInstance());
-  }
-
-  /** Describes what this query selects, in the form that is stored with a projection's offsets. */
-  private ProjectionSource.Query description() {
-    return new ProjectionSource.Query(
-        stores.journal(), filter.terms().get(0), filter.minSlice(), filter.maxSlice());
-  }
-
-  /** Returns the source for a projection whose offsets Tidemark stores. */
-  private <T> Source<T, NotUsed> observedSource(
-      QueryObserver observer, Supplier<RecordConverter<T>> converterFactory) {
-    if (filter.terms().stream().anyMatch(it -> it.kind() == StreamId.Kind.SNAPSHOTS)) {
-      throw new IllegalArgumentException(
-          "Projection '%s' could skip events, because its source provider starts from snapshots, which a purge erases without waiting for readers. Use eventsBySlices"
-              .formatted(observer.projectionName()));
-    }
-    Supplier<RecordConverter<ObservedElement<T>>> observed =
-        () -> {
-          RecordConverter<T> converter = converterFactory.get();
-          return scanResult ->
-              converter.convert(scanResult).thenApply(ObservedElement::wrapFactories);
-        };
-    ScanFilter readerFilter = filter.forReader(description().readerId(observer.projectionName()));
-    OffsetQuery asReader = new OffsetQuery(stores, readerFilter, startOffset, mode);
-    // The search for a start time must also see the purged events that only this reader receives.
-    return Source.completionStage(
-            observer.determineStartOffset(
-                stores, description(), startOffset, asReader::resolveOffset))
-        .flatMapConcat(start -> asReader.sourceFromOffset(startOf(start), observed))
-        .via(observer.observeElements());
-  }
-
-  /**
-   * Translates any offset that the query accepts into a {@link JournalOffset}. For a timestamp,
-   * this scans the journal.
-   */
-  private CompletionStage<Offset> resolveOffset(Offset offset) {
-    return startTimeOf(offset)
-        .map(this::findOffsetAt)
-        .orElseGet(() -> Source.single(startOf(offset)))
-        .<Offset>map(start -> start)
-        .runWith(ForeignStages.detachSink(Sink.head()), stores.system());
+    return startTimeOf(startOffset)
+        .map(time -> sourceFromTime(time, converterFactory))
+        .orElseGet(() -> sourceFromOffset(startOf(startOffset), converterFactory));
   }
 
   /** Returns the point in time at which the query starts, if the offset is a plain timestamp. */
@@ -206,9 +148,6 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
     List<T> elements = new ArrayList<>();
     int partition = scanResult.partition();
     LogPosition next = scanResult.nextPosition();
-    // Read models store this text, so it must never change. Offsets of different journals are
-    // unrelated, and the instances for two tags pass through a partition independently.
-    String source = filter.terms().get(0).name() + "/" + partition + "@" + next.journal();
     for (int i = previousOffset.emittedElements(partition, next);
         i < elementFactories.size();
         i++) {
@@ -216,8 +155,7 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
         // The last element completes the record, so a resumed query need not read it again.
         int emittedElements = i + 1 == elementFactories.size() ? 0 : i + 1;
         JournalOffset offset = previousOffset.withPosition(partition, next, emittedElements);
-        EventPosition position = new EventPosition(source, next.offset() - 1, i);
-        elements.add(elementFactories.get(i).apply(offset.withElement(position)));
+        elements.add(elementFactories.get(i).apply(offset));
       }
     }
     return elements;

@@ -5,9 +5,7 @@ import akka.NotUsed;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
-import akka.annotation.ApiMayChange;
 import akka.japi.Pair;
-import akka.persistence.query.Offset;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.cluster.internal.hosting.NodeJournal;
@@ -21,7 +19,6 @@ import io.tidemark.entities.internal.journal.JournalPlugin;
 import io.tidemark.entities.internal.journal.JournalPluginSettings;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.journal.PayloadSerialization;
-import io.tidemark.entities.internal.projection.OffsetPoller;
 import io.tidemark.entities.internal.query.JournalSources;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.dispatch.ForeignStages;
@@ -40,13 +37,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
-import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Operations on the replicated journal that Akka Persistence does not offer: erasing an entity,
- * reading a past state, and waiting for a projection. This class is thread-safe. If an operation on
- * the journal fails, its stage fails with a {@link JournalException}.
+ * Operations on the replicated journal that Akka Persistence does not offer: erasing an entity, and
+ * reading a past state. This class is thread-safe. If an operation on the journal fails, its stage
+ * fails with a {@link JournalException}.
  *
  * <pre>{@code
  * CompletionStage<Done> erased = ReplicatedJournal.get(system).purge("Customer|alice");
@@ -104,14 +100,6 @@ public final class ReplicatedJournal {
     return new ReplicatedJournal(system, settings, /* searchesOtherJournals= */ false);
   }
 
-  JournalPluginSettings settings() {
-    return settings;
-  }
-
-  JournalStores stores() {
-    return stores;
-  }
-
   /**
    * Erases an entity's events, snapshots, durable state and sequence number, even if its snapshot
    * store names another replicated journal. Stop the entity first. If another journal has data with
@@ -119,28 +107,15 @@ public final class ReplicatedJournal {
    * {@link ErrorCode#INVALID_REQUEST}. Use {@link #withoutOtherJournals} in that case.
    *
    * <p>Once the stage has completed, a recovery finds nothing, and queries on all nodes emit no
-   * more of the entity's data. The exception are the outboxes, and the projections whose offsets
-   * Tidemark stores, that had begun before the purge: they still receive the events that they have
-   * not processed, even if they are stopped at present. The purge does not wait for them.
+   * more of the entity's data. A projection or another query that has not yet reached the entity's
+   * events therefore never receives them. If it must, purge from its handler, when it has handled
+   * the entity's last event.
    *
    * <p>Compaction removes the bytes from disk later. A purge takes about a second, so run purges in
    * parallel if you have many. If the stage fails for another reason, call this method again.
    */
   public CompletionStage<Done> purge(String persistenceId) {
-    return run(new EntityPurge(persistenceId, /* dropsUnread= */ false));
-  }
-
-  /**
-   * Like {@link #purge(String)}, but <b>events that an outbox has not yet published, or a
-   * projection has not yet processed, never reach them.</b> Use it if those events must not be
-   * passed on, or if an outbox or a projection keeps failing at one of them. It also works after an
-   * ordinary purge.
-   */
-  public CompletionStage<Done> purgeAndDropUnread(String persistenceId) {
-    return run(new EntityPurge(persistenceId, /* dropsUnread= */ true));
-  }
-
-  private CompletionStage<Done> run(EntityPurge purge) {
+    EntityPurge purge = new EntityPurge(persistenceId);
     CompletionStage<?> erased =
         stores.call(started -> purge.run(started.partitions(), this::otherJournals));
     return stores
@@ -182,82 +157,6 @@ public final class ReplicatedJournal {
                         .events()
                         .readHead(persistenceId)
                         .thenCompose(head -> fold.computeState(started, head, emptyState))));
-  }
-
-  /**
-   * Waits until an instance of an Akka projection has processed an entity's latest event or durable
-   * state, so that you can read your own writes. The instance's query must include that write. The
-   * stage fails with {@link ErrorCode#INVALID_REQUEST} if this journal does not know the entity.
-   *
-   * @param instance identifies the instance, usually by its {@code ProjectionId}
-   * @param readOffset reads the instance's offset, as {@code ProjectionManagement.getOffset} does.
-   *     It is called every 20 ms, and all callers that wait for an equal instance share the result
-   * @param timeout how long to wait before the stage fails with {@link ErrorCode#REQUEST_TIMED_OUT}
-   * @param <I> the type of the instance's ID
-   */
-  @ApiMayChange
-  public <I> CompletionStage<Done> awaitProjection(
-      String persistenceId,
-      I instance,
-      Function<I, CompletionStage<Optional<Offset>>> readOffset,
-      Duration timeout) {
-    int partition = stores.journal().partitionOf(StreamId.Kind.EVENTS.of(persistenceId));
-    CompletionStage<Boolean> isProcessed =
-        stores
-            .call(started -> findLastWrite(started, partition, persistenceId))
-            .thenCompose(
-                lastWrite -> {
-                  if (lastWrite < 0) {
-                    return CompletableFuture.completedFuture(true);
-                  }
-                  CompletableFuture<Boolean> reached = new CompletableFuture<>();
-                  OffsetPoller.get(system)
-                      .pollUntil(
-                          instance,
-                          () -> readOffset.apply(instance),
-                          stored ->
-                              stored instanceof JournalOffset it
-                                  && it.isAfter(partition, lastWrite),
-                          reached);
-                  return reached.completeOnTimeout(
-                      false, timeout.toMillis(), TimeUnit.MILLISECONDS);
-                });
-    return stores
-        .applicationPool()
-        .deliver(
-            isProcessed.thenApply(
-                isInTime -> {
-                  if (!isInTime) {
-                    throw new JournalException(
-                        ErrorCode.REQUEST_TIMED_OUT,
-                        "Entity %s: the projection has not handled its last write within %s; check that it runs"
-                            .formatted(persistenceId, timeout));
-                  }
-                  return Done.done();
-                }));
-  }
-
-  /**
-   * Returns the log offset of an entity's latest event or durable state, or −1 if compaction has
-   * removed all its events.
-   */
-  private CompletionStage<Long> findLastWrite(
-      JournalStores.Started started, int partition, String persistenceId) {
-    return started
-        .partitions()
-        .readHead(partition, StreamId.Kind.STATE.of(persistenceId).key())
-        .thenCombine(
-            started.events().readHead(persistenceId),
-            (state, events) -> {
-              if (state.offset() < 0 && events.offset() < 0) {
-                throw new JournalException(
-                    ErrorCode.INVALID_REQUEST,
-                    "Entity %s has no events and no state in %s, so there is nothing to wait for. Check its ID and its journal"
-                        .formatted(persistenceId, stores.journal().topic()));
-              }
-              return state.offset();
-            })
-        .thenCombine(started.events().lastEventOffset(persistenceId), Math::max);
   }
 
   /** Computes an entity's past state by applying its events up to a point in time. */

@@ -7,10 +7,9 @@
  * node quickly after a crash. {@link JournalSharding} runs them on the nodes that lead their
  * partitions of the journal.
  *
- * <p>To read their events, use {@link JournalQueries} for Akka's persistence queries, or {@link
- * Outbox} to publish to topics exactly once. For read models, the module {@code
- * tidemark-projection} stores the offsets of Akka Projections in the journal. {@link
- * ReplicatedJournal} erases entities and reads their past states.
+ * <p>To read their events, use {@link JournalQueries}, which implements Akka's persistence queries
+ * and can feed Akka Projections. {@link ReplicatedJournal} erases entities and reads their past
+ * states.
  */
 @NullMarked
 package io.tidemark.entities;

@@ -21,12 +21,7 @@ import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.ProducerRecord;
-import io.tidemark.client.ProducerSettings;
-import io.tidemark.client.TidemarkClient;
-import io.tidemark.cluster.Tidemark;
 import io.tidemark.jvm.ProjectTree;
-import io.tidemark.serialization.Serializer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,7 +83,7 @@ class EntitiesExamplesTest {
             .map(it -> it.group(1))
             .toList();
 
-    assertEquals(7, examples.size());
+    assertEquals(6, examples.size());
     for (String it : examples) {
       assertTrue(source.replaceAll("\\s", "").contains(it.replaceAll("\\s", "")), it);
     }
@@ -100,20 +95,7 @@ class EntitiesExamplesTest {
   }
 
   @Test
-  void a_deposit_is_visible_to_queries_and_an_outbox_and_a_purge_erases_the_account() {
-    TidemarkClient tidemark = Tidemark.get(system).client();
-    SharedNode.kit.createTopic("deposits", 1);
-    Outbox outbox =
-        Outbox.<Integer, String, String>start(
-            system,
-            "deposits",
-            "Account",
-            ProducerSettings.create(tidemark, Serializer.string(), Serializer.string()),
-            envelope -> {
-              String cents = envelope.event().toString();
-              return List.of(new ProducerRecord<>("deposits", envelope.persistenceId(), cents));
-            });
-
+  void a_deposit_is_visible_to_queries_and_a_purge_erases_the_account() {
     result(
         AskPattern.<Account.Deposit, Integer>ask(
             system.systemActorOf(new Account("anna"), "anna", Props.empty()),
@@ -124,7 +106,6 @@ class EntitiesExamplesTest {
     Source<EventEnvelope<Integer>, NotUsed> deposits =
         JournalQueries.get(system).currentEventsBySlices("Account", 0, 1023, Offset.noOffset());
     assertEquals(List.of(5), all(deposits.map(EventEnvelope::event)));
-    assertEquals(List.of("5"), SharedNode.awaitMessages(SharedNode.kit, "deposits", 1));
     Source<EventEnvelope<Integer>, NotUsed> newDeposits =
         JournalQueries.get(system)
             .eventsBySlices("Account", 0, 1023, Offset.timestamp(Instant.now()));
@@ -134,8 +115,6 @@ class EntitiesExamplesTest {
         ReplicatedJournal.get(system).stateAt("Account|anna", moment, 0, Account::applyDeposit);
     assertEquals(5, result(balance));
 
-    outbox.stop();
-    result(Outbox.remove(system, "deposits"));
     CompletionStage<Done> purged = ReplicatedJournal.get(system).purge("Account|anna");
     result(purged);
     assertEquals(List.of(), Notebook.of("Account|anna").recovered());

@@ -160,7 +160,7 @@ final class FrozenApplication {
   }
 
   private void writeLog() {
-    List.of("log", "of-machines", "of-entities").forEach(it -> kit.createTopic(it, 1));
+    kit.createTopic("log", 1);
     for (Compression it : Compression.values()) {
       result(
           Producer.create(producing.withCompression(it))
@@ -201,7 +201,6 @@ final class FrozenApplication {
   }
 
   private void writeMachines() {
-    publishMachines();
     for (int i = 0; i < 4; i++) {
       result(texts.refFor("large").ask(new Append(LARGE)));
     }
@@ -209,7 +208,6 @@ final class FrozenApplication {
     List.of("timer", "call", "parked", "unsent")
         .forEach(it -> result(texts.refFor(it).ask(new Begin())));
     awaitText(texts, "delivered", "once");
-    awaitMessages(kit, "of-machines", 1);
     compact(type("texts").topic());
 
     result(values.put("kept", VALUES));
@@ -223,8 +221,6 @@ final class FrozenApplication {
     assertEquals(List.of("large"), all(texts.list("large")));
     assertEquals(5, result(texts.refFor("keyed").ask(new Append("first"), "key")));
     result(texts.refFor("keyed").ask(new Append("second")));
-    publishMachines();
-    assertEquals(List.of("first", "second"), awaitMessages(kit, "of-machines", 2));
 
     awaitText(
         Machines.get(node)
@@ -244,11 +240,9 @@ final class FrozenApplication {
   }
 
   private void writeEntities() {
-    publishEntities();
     notebook("Note|a").write("1", new Tagged("2", Set.of("tag")));
     notebook("Other|b").write("1", "2").storeSnapshot(LARGE.repeat(4)).deleteEventsTo(2).write("3");
     result(states().upsertObject("State|c", 1, "value", ""));
-    awaitMessages(kit, "of-entities", 2);
     compact("__journal");
   }
 
@@ -276,28 +270,6 @@ final class FrozenApplication {
             JournalQueries.get(node)
                 .currentEventsByTag("tag", Offset.noOffset())
                 .map(it -> it.event())));
-    publishEntities();
-    assertEquals(List.of("1", "2", "3"), awaitMessages(kit, "of-entities", 3));
-  }
-
-  private void publishMachines() {
-    Outbox.start(
-        texts,
-        "texts",
-        producing,
-        (String id, Append it) ->
-            id.equals("keyed")
-                ? List.of(new ProducerRecord<>("of-machines", it.text()))
-                : List.of());
-  }
-
-  private void publishEntities() {
-    Outbox.<String, String, String>start(
-        node,
-        "notes",
-        "Note",
-        producing,
-        it -> List.of(new ProducerRecord<>("of-entities", it.event())));
   }
 
   private long acquire() {

@@ -10,6 +10,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
+import akka.persistence.query.Offset;
+import akka.stream.KillSwitches;
+import akka.stream.javadsl.Keep;
+import akka.stream.javadsl.Sink;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.testkit.TidemarkTestKit;
@@ -18,9 +22,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.DynamicTest;
@@ -119,10 +124,14 @@ class JournalFailoverTest {
 
   /** Checks scenario j08. */
   @Test
-  void killing_a_leader_loses_no_large_snapshot_and_the_outbox_publishes_each_event_exactly_once() {
-    kit.createTopic("letters", 1);
-    List<Outbox> outboxes =
-        Stream.of(1, 2, 3).map(it -> JournalQueriesTest.startOutbox(kit.node(it))).toList();
+  void killing_a_leader_loses_no_large_snapshot_and_a_live_query_emits_each_event_exactly_once() {
+    List<String> emitted = new CopyOnWriteArrayList<>();
+    var query =
+        JournalQueries.get(node)
+            .<String>eventsBySlices("Letter", 0, 1023, Offset.noOffset())
+            .viaMat(KillSwitches.single(), Keep.right())
+            .to(Sink.foreach(envelope -> emitted.add(envelope.event())))
+            .run(node);
     List<String> letters = new ArrayList<>();
     duringKills(
         1,
@@ -136,10 +145,10 @@ class JournalFailoverTest {
     notebook("Letter|last").write("last");
     letters.add("last");
 
-    List<String> read = SharedNode.awaitMessages(kit, "letters", letters.size());
+    Awaitility.await().atMost(Duration.ofSeconds(90)).until(() -> emitted.containsAll(letters));
 
-    assertEquals(letters.stream().sorted().toList(), read.stream().sorted().toList());
-    outboxes.get(0).stop();
+    assertThat(emitted).containsExactlyInAnyOrderElementsOf(letters);
+    query.shutdown();
   }
 
   /** Checks scenario j12. */

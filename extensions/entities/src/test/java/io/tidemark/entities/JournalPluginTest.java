@@ -204,7 +204,7 @@ class JournalPluginTest {
     tenant("twin").write(2L);
 
     result(tenant.withoutOtherJournals().purge("twin"));
-    assertMessageContains(failureOf(tenant.purgeAndDropUnread("twin")), "Nothing was erased");
+    assertMessageContains(failureOf(tenant.purge("twin")), "Nothing was erased");
 
     assertEquals(List.of(), tenant("twin").recovered());
     assertEquals(List.of("first tenant"), Notebook.of("twin").recovered());

@@ -13,7 +13,6 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.NotUsed;
-import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import akka.persistence.Persistence;
 import akka.persistence.journal.Tagged;
@@ -23,7 +22,6 @@ import akka.persistence.query.PersistenceQuery;
 import akka.projection.ProjectionBehavior;
 import akka.projection.ProjectionId;
 import akka.projection.eventsourced.javadsl.EventSourcedProvider;
-import akka.projection.javadsl.ProjectionManagement;
 import akka.projection.javadsl.SourceProvider;
 import akka.projection.jdbc.JdbcSession;
 import akka.projection.jdbc.javadsl.JdbcHandler;
@@ -31,14 +29,8 @@ import akka.projection.jdbc.javadsl.JdbcProjection;
 import akka.serialization.SerializationExtension;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.ProducerRecord;
-import io.tidemark.client.ProducerSettings;
-import io.tidemark.client.TidemarkClient;
-import io.tidemark.cluster.Tidemark;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.LogPosition;
-import io.tidemark.serialization.Serializer;
-import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.ByteBuffer;
 import java.sql.Connection;
 import java.sql.DriverManager;
@@ -55,6 +47,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
@@ -223,8 +216,7 @@ class JournalQueriesTest {
 
   @Test
   @Tag("long")
-  void
-      a_failed_jdbc_projection_resumes_at_its_stored_offset_and_await_projection_waits_until_it_catches_up() {
+  void a_failed_jdbc_projection_resumes_at_its_stored_offset() {
     result(JdbcProjection.createTablesIfNotExists(Session::open, system));
     SourceProvider<Offset, akka.persistence.query.typed.EventEnvelope<String>> provider =
         EventSourcedProvider.eventsBySlices(system, JournalQueries.IDENTIFIER, "Jdbc", 0, 1023);
@@ -245,9 +237,7 @@ class JournalQueriesTest {
         system.systemActorOf(ProjectionBehavior.create(projection), "jdbc", Props.empty());
 
     Notebook.of("Jdbc|1").write("a", "b", "c");
-    result(
-        ReplicatedJournal.get(system)
-            .awaitProjection("Jdbc|1", id, ProjectionManagement.get(system)::getOffset, LONG));
+    await().atMost(LONG).until(() -> seen.events.contains("c"));
 
     assertEquals(List.of("a", "b", "c"), seen.events);
     running.tell(ProjectionBehavior.stopMessage());
@@ -318,28 +308,29 @@ class JournalQueriesTest {
   @Test
   @Tag("long")
   void
-      a_purge_in_the_middle_of_an_atomic_write_hides_the_remaining_events_from_an_outbox_and_a_query_by_id() {
+      a_purge_in_the_middle_of_an_atomic_write_hides_the_remaining_events_from_queries_by_slices_and_by_id() {
     Notebook.of("Cut|Aa").write("a", "b");
     Notebook.of("Cut|BB").write("kept");
     Notebook.of("CutById|1").write("a", "b");
-    List<String> seen = new CopyOnWriteArrayList<>();
 
     var byId =
         countWithPurgeAtFirst("CutById|1", queries.currentEventsByPersistenceId("CutById|1", 1, 2));
-    var log =
-        SharedNode.outboxLogOf(
-            "Cut",
-            event -> {
-              seen.add(event);
-              if (seen.size() == 1) {
-                result(ReplicatedJournal.get(system).purgeAndDropUnread("Cut|Aa"));
-              }
-              return event;
-            });
-    int partition = JournalTopic.DEFAULT.partitionOf(queries.sliceForPersistenceId("Cut|BB"));
-    assertEquals(List.of("kept"), result(SharedNode.firstMessages(log, partition)));
+    List<String> bySlices =
+        all(
+            queries
+                .<String>currentEventsBySlices("Cut", 0, 1023, Offset.noOffset())
+                .foldAsync(
+                    List.<String>of(),
+                    (seen, envelope) ->
+                        ReplicatedJournal.get(system)
+                            .purge("Cut|Aa")
+                            .thenApply(
+                                done ->
+                                    Stream.concat(seen.stream(), Stream.of(envelope.event()))
+                                        .toList()))
+                .mapConcat(seen -> seen));
 
-    assertEquals(List.of("a", "kept"), seen);
+    assertEquals(List.of("a", "kept"), bySlices);
     assertMessageContains(failureOf(byId), "CutById|1", "purged");
   }
 
@@ -448,42 +439,22 @@ class JournalQueriesTest {
 
   // <!-- /akka -->
 
-  static Outbox startOutbox(ActorSystem<?> node) {
-    TidemarkClient client = Tidemark.get(node).client();
-    return Outbox.<String, String, String>start(
-        node,
-        "letters",
-        "Letter",
-        ProducerSettings.create(client, Serializer.string(), Serializer.string()),
-        it -> List.of(new ProducerRecord<>("letters", it.persistenceId(), it.event())));
-  }
-
-  /** Checks scenario j10. */
   @Test
   @Tag("long")
-  void a_restarted_outbox_publishes_events_that_were_deleted_while_it_was_stopped_exactly_once() {
-    TidemarkTestKit kit = SharedNode.kit;
-    kit.createTopic("letters", 1);
-    Outbox outbox = startOutbox(system);
-    Notebook notebook = Notebook.of("Letter|1").write("a");
-    assertEquals(List.of("a"), SharedNode.awaitMessages(kit, "letters", 1));
-    outbox.stop();
+  void a_query_by_slices_emits_deleted_events_until_compaction_has_removed_them() {
+    Notebook.of("Letter|1").write("a").write("b", "c").deleteEventsTo(3).write("d");
+    Source<String, NotUsed> letters =
+        queries
+            .<String>currentEventsBySlices("Letter", 0, 1023, Offset.noOffset())
+            .map(envelope -> envelope.event());
+    assertEquals(List.of("a", "b", "c", "d"), all(letters));
 
-    notebook.write("b", "c").write("d").deleteEventsTo(4);
-    SharedNode.compact(kit);
-    Outbox again = startOutbox(system);
-    notebook.write("e");
-
-    assertEquals(List.of("a", "b", "c", "d", "e"), SharedNode.awaitMessages(kit, "letters", 5));
     await()
         .atMost(LONG)
         .until(
             () -> {
-              SharedNode.compact(kit);
-              return all(queries.currentEventsBySlices("Letter", 0, 1023, Offset.noOffset())).size()
-                  == 1;
+              SharedNode.compact(SharedNode.kit);
+              return all(letters).equals(List.of("d"));
             });
-    again.stop();
-    result(Outbox.remove(system, "letters"));
   }
 }

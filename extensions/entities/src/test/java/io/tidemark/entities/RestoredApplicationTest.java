@@ -12,8 +12,6 @@ import akka.persistence.typed.PersistenceId;
 import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
-import io.tidemark.client.ProducerSettings;
-import io.tidemark.cluster.Tidemark;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineRef;
 import io.tidemark.machines.MachineType;
@@ -22,12 +20,10 @@ import io.tidemark.recipes.LeaderElection;
 import io.tidemark.recipes.Locks;
 import io.tidemark.recipes.Schedule;
 import io.tidemark.recipes.ScheduledJob;
-import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -97,7 +93,7 @@ class RestoredApplicationTest {
 
   @Test
   void
-      the_first_request_sees_restored_data_and_timers_jobs_and_outboxes_pause_until_the_restore_is_finished()
+      the_first_request_sees_restored_data_and_timers_jobs_and_elections_pause_until_the_restore_is_finished()
           throws Exception {
     TidemarkTestKit site =
         TidemarkTestKit.singleNode()
@@ -127,7 +123,7 @@ class RestoredApplicationTest {
 
       Awaitility.await()
           .atMost(PATIENCE)
-          .until(() -> worked.size() == 3 && await(alarm.ask(new HasRung())));
+          .until(() -> worked.size() == 2 && await(alarm.ask(new HasRung())));
     }
   }
 
@@ -145,16 +141,6 @@ class RestoredApplicationTest {
         lock -> {
           worked.add("leader");
           return Behaviors.ignore();
-        });
-    Outbox.<Integer, String, String>start(
-        node,
-        "deposits",
-        "Account",
-        ProducerSettings.create(
-            Tidemark.get(node).client(), Serializer.string(), Serializer.string()),
-        event -> {
-          worked.add("outbox");
-          return List.of();
         });
   }
 

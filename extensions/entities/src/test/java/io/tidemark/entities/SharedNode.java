@@ -1,6 +1,5 @@
 package io.tidemark.entities;
 
-import static io.tidemark.entities.internal.outbox.SerialHandlerInvoker.HANDLER_TIME_LIMIT;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -9,15 +8,7 @@ import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.TidemarkAdmin;
-import io.tidemark.cluster.internal.hosting.JournalOutboxClient;
-import io.tidemark.cluster.internal.hosting.Services;
-import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.entities.internal.outbox.EventRetrier;
-import io.tidemark.entities.internal.outbox.JournalOutboxLog;
-import io.tidemark.entities.internal.outbox.OutboxLog;
-import io.tidemark.entities.internal.outbox.SerialHandlerInvoker;
-import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
@@ -26,7 +17,6 @@ import java.util.Map;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Function;
 import org.junit.jupiter.api.extension.BeforeAllCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 
@@ -114,26 +104,6 @@ public final class SharedNode implements BeforeAllCallback {
         .until(
             () -> nodes.read(topic, Deserializer.string(), IsolationLevel.READ_COMMITTED),
             it -> it.size() >= count);
-  }
-
-  /** Returns the log that an outbox reads, without the outbox's consumer group and producer. */
-  static <M> OutboxLog<M> outboxLogOf(String entityType, Function<String, M> toMessage) {
-    return new JournalOutboxLog<String, M>(
-        system,
-        ReplicatedJournal.get(system).settings(),
-        new JournalOutboxClient(Services.of(Node.of(system)).journal(), entityType),
-        entityType,
-        envelope -> List.of(toMessage.apply(envelope.event())));
-  }
-
-  /** Returns the messages for the first record of a partition that has any. */
-  static <M> CompletionStage<List<M>> firstMessages(OutboxLog<M> log, int partition) {
-    var invoker = new SerialHandlerInvoker(ApplicationDispatcher.pool(system), HANDLER_TIME_LIMIT);
-    var retrier = new EventRetrier<M>(system, invoker, log.partitions(), partition);
-    return log.read(partition, 0, -1)
-        .mapAsync(1, entry -> retrier.convert(entry.events()))
-        .filter(messages -> !messages.isEmpty())
-        .runWith(Sink.head(), system);
   }
 
   /** Runs a pass that may remove all deleted records. */

@@ -11,11 +11,8 @@ import akka.persistence.query.DeletedDurableState;
 import akka.persistence.query.DurableStateChange;
 import akka.persistence.query.Offset;
 import akka.persistence.query.UpdatedDurableState;
-import akka.stream.Attributes;
 import akka.stream.javadsl.Sink;
 import io.tidemark.entities.internal.journal.JournalStores;
-import io.tidemark.entities.internal.query.QueryObserver;
-import java.lang.reflect.Proxy;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -98,42 +95,5 @@ class StateQueriesTest {
                 .map(StateQueriesTest::textOf));
 
     assertEquals(List.of("revision 1", "revision 3"), found);
-  }
-
-  @Test
-  void a_projection_that_resumes_a_current_changes_query_receives_no_revision_twice() {
-    byte[] page = new byte[300_000];
-    result(states.upsertObject("Polled|Aa", 1, page, "polled"));
-    result(states.upsertObject("Polled|BB", 1, page, "polled"));
-    result(states.upsertObject("Polled|BB", 2, page, "polled"));
-    // This observer refuses to attach, so the query only learns that it feeds a projection.
-    var projection =
-        (QueryObserver)
-            Proxy.newProxyInstance(
-                getClass().getClassLoader(),
-                new Class<?>[] {QueryObserver.class},
-                (proxy, method, arguments) ->
-                    method.getName().equals("attach")
-                        ? Boolean.FALSE
-                        : method.invoke(this, arguments));
-
-    var firstRun =
-        all(
-            states
-                .currentChanges("polled", Offset.noOffset())
-                .addAttributes(Attributes.apply(projection))
-                .mapAsync(
-                    1,
-                    it ->
-                        it.persistenceId().equals("Polled|Aa")
-                            ? states
-                                .upsertObject("Polled|BB", 3, "c", "polled")
-                                .thenApply(done -> it)
-                            : CompletableFuture.completedFuture(it)));
-    var secondRun =
-        all(states.currentChanges("polled", firstRun.get(firstRun.size() - 1).offset()));
-
-    assertThat(firstRun).extracting(StateQueriesTest::textOf).endsWith("revision 2");
-    assertThat(secondRun).extracting(StateQueriesTest::textOf).containsExactly("revision 3");
   }
 }

@@ -29,10 +29,6 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the type of the state
  */
 public final class MachineSet<E, S> {
-  static {
-    StartedMachineType.setAccessor(set -> ((MachineSet<?, ?>) set).type);
-  }
-
   private final StartedMachineType type;
   private final MachineTypeLogic<?> logic;
   private final MachineRequestSender sender;
@@ -48,7 +44,6 @@ public final class MachineSet<E, S> {
         new StartedMachineType(
             system,
             logic,
-            declaredTopic,
             new RuntimeRequestSender(client::submit, timeout, MachineException::new));
     this.logic = logic;
     this.sender = new MachineRequestSender(logic, client, declaredTopic);

@@ -21,7 +21,6 @@ import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
-import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.ConfiguredTimerCrashGuard;
@@ -262,13 +261,7 @@ public final class Machines implements Extension {
     standbys.host(
         declaredTopic,
         ApplicationDispatcher.ID,
-        host ->
-            new MachineHost<>(
-                logic,
-                host,
-                UUID.randomUUID(),
-                attempts,
-                system.settings().config().getDuration(ReaderRegistry.MAX_WAIT_SETTING)));
+        host -> new MachineHost<>(logic, host, UUID.randomUUID(), attempts));
     if (!calls.equals(ExternalCalls.none())) {
       new ExternalCallShutdown(system, type.name(), attempts).register();
     }

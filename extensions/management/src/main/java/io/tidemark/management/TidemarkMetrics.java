@@ -20,7 +20,6 @@ import io.tidemark.management.internal.metrics.JournalMeters;
 import io.tidemark.management.internal.metrics.LagMeters;
 import io.tidemark.management.internal.metrics.MachineMeters;
 import io.tidemark.management.internal.metrics.ProblemMeters;
-import io.tidemark.management.internal.metrics.ProjectionMeters;
 import io.tidemark.management.internal.metrics.RequestMeters;
 import io.tidemark.management.internal.metrics.ResourceLimitMeters;
 import io.tidemark.management.internal.metrics.StorageMeters;
@@ -81,7 +80,6 @@ public final class TidemarkMetrics implements MeterBinder {
     bindFailovers(registry);
     meterUpdaters.add(new ProblemMeters(registry)::update);
     meterUpdaters.add(new LagMeters(registry)::update);
-    meterUpdaters.add(new ProjectionMeters(registry)::update);
     meterUpdaters.add(new CompactionMeters(registry)::update);
     meterUpdaters.add(new JournalMeters(registry, node)::update);
     meterUpdaters.add(new MachineMeters(registry)::update);

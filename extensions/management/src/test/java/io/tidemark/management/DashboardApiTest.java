@@ -31,7 +31,6 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.entityjournal.SerializedPayload;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.store.EventStore;
-import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
@@ -132,27 +131,6 @@ class DashboardApiTest {
     assertEquals(BuildVersion.CURRENT.version(), bob.get("status").at("/nodes/0/version").asText());
     assertEquals(403, bob.send("PUT", "level").statusCode());
     assertEquals("{\"level\":%s}".formatted(level), ada.send("PUT", "level").body());
-  }
-
-  @Test
-  void skipping_an_event_needs_operator_rights_in_addition_to_write_access() throws Exception {
-    String topic = TopicName.MACHINES + "show";
-    String skip = "skip?topic=" + topic + "&reader=outbox/mail&id=a&number=1";
-    DashboardClient writer = visitor("wanda");
-    var acls = node.client().admin().acls();
-    acls.create(
-        List.of(
-            Acl.allow("User:wanda", Operation.WRITE, Acl.Resource.TOPIC, topic),
-            Acl.allow("User:wanda", Operation.DESCRIBE, Acl.Resource.CLUSTER, Acl.CLUSTER)));
-    writer.await("rights", it -> it.has("cluster"));
-
-    assertEquals(403, writer.send("PUT", skip).statusCode());
-
-    acls.create(
-        List.of(Acl.allow("User:wanda", Operation.ALTER, Acl.Resource.CLUSTER, Acl.CLUSTER)));
-    writer.await("rights", it -> it.path("cluster").asBoolean());
-
-    assertEquals(404, writer.send("PUT", skip).statusCode(), "allowed, but the type is unknown");
   }
 
   @Test

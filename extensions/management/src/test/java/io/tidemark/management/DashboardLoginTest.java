@@ -93,13 +93,13 @@ class DashboardLoginTest {
 
   @Test
   void the_status_shows_exception_messages_only_to_users_who_may_read_records() throws Exception {
-    BackgroundFailures.get(KIT.node(1)).report("outbox/mail", "card 4711 is invalid");
+    BackgroundFailures.get(KIT.node(1)).report("Job 'mail'", "card 4711 is invalid");
     new DashboardClient(serve("127.0.0.1", ""))
         .await("status", it -> it.toString().contains("card 4711"));
 
     String shown =
         new DashboardClient(serve("0.0.0.0", "principal = ada")).get("status").toString();
-    assertTrue(shown.contains("outbox/mail") && !shown.contains("card 4711"), shown);
+    assertTrue(shown.contains("mail") && !shown.contains("card 4711"), shown);
   }
 
   @Test

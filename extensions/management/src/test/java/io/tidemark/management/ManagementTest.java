@@ -17,21 +17,6 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
-import io.tidemark.cluster.internal.hosting.Services;
-import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.internal.entityjournal.IndexKey;
-import io.tidemark.internal.entityjournal.JournalPartitions;
-import io.tidemark.internal.entityjournal.JournalTopic;
-import io.tidemark.internal.entityjournal.SerializedPayload;
-import io.tidemark.internal.entityjournal.StoredEvent;
-import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.entityjournal.projection.ProjectionRecord;
-import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
-import io.tidemark.internal.entityjournal.projection.ProjectionSource;
-import io.tidemark.internal.entityjournal.projection.ProjectionStore;
-import io.tidemark.internal.entityjournal.store.EventStore;
-import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.jvm.ProjectTree;
@@ -46,12 +31,10 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -62,7 +45,6 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,9 +57,6 @@ import org.slf4j.LoggerFactory;
 class ManagementTest {
   private static final int HTTP = FreePorts.find(1).get(0);
   private static final Pattern NAME = Pattern.compile("\\btidemark_[a-z_]+");
-
-  private static final ProjectionRecordId.Instance TOTALS =
-      new ProjectionRecordId.Instance("totals", "carts");
 
   record TurnOn() implements Command<Boolean, Boolean> {}
 
@@ -198,22 +177,6 @@ class ManagementTest {
         .toCompletableFuture()
         .join();
     await(it -> it.getOrDefault("tidemark_group_lag{group=\"billing\"}", 0.0) == 15);
-    storeLaggingProjections();
-    BackgroundFailures projectionFailures = BackgroundFailures.get(TIDEMARK.node(3));
-    projectionFailures.report(TOTALS.describe(), "the handler fails at event 1 of Cart|1");
-    Map<String, Double> projections =
-        await(
-            it ->
-                it.getOrDefault("tidemark_projection_lag{projection=\"totals\"}", 0.0) == 3 * 2
-                    && it.getOrDefault("tidemark_projection_lag{projection=\"feed\"}", 0.0)
-                        == 3 * 15
-                    && it.get("tidemark_projection_failing{projection=\"totals\"}") == 3);
-    assertThat(projections.get("tidemark_projection_lag_time_seconds{projection=\"totals\"}"))
-        .isNotNaN()
-        .isGreaterThanOrEqualTo(3 * 3_600);
-    assertEquals(0, projections.get("tidemark_projection_failing{projection=\"feed\"}"));
-    projectionFailures.clear(TOTALS.describe());
-    assertEquals(Set.of(), unknownNames(projections.keySet()));
 
     for (int id = 1; id <= 3; id++) {
       Machines.get(TIDEMARK.node(id)).init(SWITCHES);
@@ -227,50 +190,6 @@ class ManagementTest {
                     == 3
                 && it.get("tidemark_machines_in_memory") == 3
                 && it.get("tidemark_machines_commands_total") >= 1);
-  }
-
-  /** One projection lacks two events from an hour ago, and the other 15 records of "orders". */
-  private static void storeLaggingProjections() {
-    JournalTopic topic = new JournalTopic(TopicName.JOURNAL, 1);
-    JournalPartitions journal = Services.of(Node.of(TIDEMARK.node(1))).journals().of(topic);
-    EventStore events = new EventStore(journal);
-    var payload = new SerializedPayload(4, "", ByteBuffer.allocate(1));
-    long written = System.currentTimeMillis() - Duration.ofHours(1).toMillis();
-    List<StoredEvent> write =
-        Stream.of(1, 2)
-            .map(
-                it ->
-                    new StoredEvent(
-                        it, written, "", "", List.of("carts"), payload, Optional.empty()))
-            .toList();
-    events
-        .append("Cart|1", 0, List.of(events.encodeWrite("Cart|1", write)))
-        .toCompletableFuture()
-        .join();
-
-    var byTag =
-        new ProjectionSource.Query(topic, IndexKey.tag(StreamId.Kind.EVENTS, "carts"), 0, 1023);
-    var reader = new Register(byTag.readerId("totals"), 0);
-    journal
-        .updateReader(topic.partitionOf(StreamId.Kind.EVENTS.of("Cart|1")), reader)
-        .thenCompose(registered -> events.delete("Cart|1", 1))
-        .toCompletableFuture()
-        .join();
-    var afterFifthRecord = List.of(new ProjectionRecord.SerializedOffset("orders-0", "STR", "4@0"));
-    var feed = new ProjectionRecordId.Instance("feed", "0");
-    ProjectionStore store = new ProjectionStore(journal);
-    store
-        .register(List.of(new ProjectionRecordId.Slices("totals", byTag), feed))
-        .thenCompose(
-            done ->
-                store.takeOver(
-                    feed,
-                    it ->
-                        it.withSource(new ProjectionSource.Topic("orders", 0))
-                            .withProgress(
-                                ProjectionRecord.Phase.SAVED, List.of(), afterFifthRecord)))
-        .toCompletableFuture()
-        .join();
   }
 
   private void bind(int id) {

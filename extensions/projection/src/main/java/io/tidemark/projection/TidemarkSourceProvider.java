@@ -13,7 +13,6 @@ import io.tidemark.client.StartPosition;
 import io.tidemark.client.Subscription;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.projection.internal.AnySourceProvider;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -21,6 +20,8 @@ import java.util.function.Supplier;
 import scala.Function0;
 import scala.Option;
 import scala.concurrent.Future;
+import scala.jdk.javaapi.FutureConverters;
+import scala.jdk.javaapi.OptionConverters;
 
 /**
  * Feeds one partition of a topic to an Akka Projection, starting after the projection's stored
@@ -107,7 +108,12 @@ public final class TidemarkSourceProvider<K, V>
   @Override
   public Future<akka.stream.scaladsl.Source<ConsumerRecord<K, V>, NotUsed>> source(
       Function0<Future<Option<MergeableOffset<String>>>> storedOffset) {
-    return AnySourceProvider.scalaSourceOf(this, storedOffset);
+    CompletionStage<Source<ConsumerRecord<K, V>, NotUsed>> records =
+        source(
+            () ->
+                ForeignStages.detach(FutureConverters.asJava(storedOffset.apply()))
+                    .thenApply(offset -> OptionConverters.toJava(offset)));
+    return FutureConverters.asScala(ForeignStages.detach(records).thenApply(Source::asScala));
   }
 
   /** Returns the partition that this provider reads. */

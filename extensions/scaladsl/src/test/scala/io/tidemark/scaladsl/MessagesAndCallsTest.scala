@@ -2,7 +2,7 @@ package io.tidemark.scaladsl
 
 import akka.Done
 import akka.actor.typed.ActorSystem
-import akka.stream.scaladsl.Sink
+import akka.stream.scaladsl.{Sink, Source}
 import io.tidemark.testkit.{MachineTestKit, TidemarkTestKit}
 import org.junit.jupiter.api.Assertions._
 import org.junit.jupiter.api.{Tag, Test}
@@ -78,24 +78,16 @@ class MessagesAndCallsTest {
       .simulate((kit, _) => kit.tell(Wallet, "ann", Give("bob", "good")))
 
   @Tag("long")
-  @Test def outboxes_lists_and_replicated_maps_work_through_the_scala_api_on_a_real_node(): Unit = Using.resource(TidemarkTestKit.singleNode().start()) { kit =>
+  @Test def lists_and_replicated_maps_work_through_the_scala_api_on_a_real_node(): Unit = Using.resource(TidemarkTestKit.singleNode().start()) { kit =>
     implicit val system: ActorSystem[_] = kit.node(1)
-    val client = Tidemark(system).client
-    await(client.ensureTopic(NewTopic("added", partitions = 1, replicationFactor = 1)))
     val wallets = Machines(system).init(Wallet, Bank)
     val names = ReplicatedMap[String](Machines(system), "names")
-    Outbox.start(wallets, "added", ProducerSettings(client, Serializer.string, Serializer.string)) { (id, event: Added) =>
-      Seq(ProducerRecord("added", id, s"$id ${event.cents}"))
-    }
 
     await(wallets.refFor("ann").ask(Give("bob", "good")))
     Seq("ab", "b", "aa").foreach(key => await(names.put(key, key)))
 
-    val published = Consumer.plainSource(
-      ConsumerSettings(client, Deserializer.string, Deserializer.string),
-      Subscriptions.assignmentFromEarliest(TopicPartition("added", 0)))
-    assertEquals(Seq("ann 5", "bob 500"), await(published.map(_.value).take(2).runWith(Sink.seq)).sorted)
-    assertEquals(Seq("bob"), await(wallets.list("rich").runWith(Sink.seq)))
+    val rich = Source.tick(0.millis, 100.millis, ()).flatMapConcat(_ => wallets.list("rich"))
+    assertEquals("bob", await(rich.runWith(Sink.head)))
     assertEquals(Seq("aa", "ab"), await(names.keys("a").runWith(Sink.seq)))
   }
 }

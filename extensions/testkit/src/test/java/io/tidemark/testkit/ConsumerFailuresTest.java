@@ -24,6 +24,13 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.client.Transactional;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest;
+import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.security.Caller;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;
@@ -209,18 +216,16 @@ class ConsumerFailuresTest {
   void a_group_whose_offset_was_reset_from_beyond_the_log_end_skips_nothing_after_a_restart(
       int epoch) {
     write("1");
-    var owner =
-        Transactional.partitions(numbers(), name)
-            .toMat(Sink.queue(), Keep.both())
-            .run(KIT.system());
-    var beyond = await(owner.second().pull()).orElseThrow().readUpTo(100, epoch).orElseThrow();
-    var producer =
-        Producer.create(
-            ProducerSettings.create(KIT.client(), Serializer.string(), Serializer.string())
-                .withTransactionalId(name));
-    await(producer.transact(it -> it.sendOffset(beyond)));
-    await(producer.close());
-    await(owner.first().shutdown());
+    // This also waits until the group has a coordinator.
+    commitZero();
+    BrokerApi broker = Node.of(KIT.node(1)).broker();
+    var beyond = new CommittedOffset(broker.image().partitionsOf(name).get(0), 100, epoch);
+    var committed = new CompletableFuture<GroupResponse>();
+    broker.sendToGroupCoordinator(
+        Caller.APPLICATION,
+        GroupRequest.CommitOffsets.ofKafka(name, "", -1, List.of(beyond)),
+        committed::complete);
+    assertEquals(ErrorCode.NONE, await(committed).error());
     var writingAtJump =
         latest()
             .withListener(

@@ -95,7 +95,7 @@ class StoredRecordsTest {
       await(admin.deleteRecords("letters", 0, 1));
       write(kit, "names", "other");
       await(people.refFor("anna").ask(new Rename("")));
-      await(journal.purge("anna", "", false));
+      await(journal.purge("anna", ""));
       assertEquals(
           "604800000",
           await(admin.describeTopicConfigs(PERSON.topic())).get("max.compaction.lag.ms"));

@@ -2,7 +2,6 @@ package io.tidemark.client;
 
 import akka.Done;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
@@ -10,29 +9,21 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import java.util.function.Function;
 
 /**
  * Rejects the removal of a state machine type that has {@link UnfinishedMessages}, because other
- * state machines would wait for their outcome forever, or that has {@link UnpublishedEvents}, which
- * an outbox has promised to publish. A type can only be removed when no node runs it, so no leader
- * knows about its messages. This class therefore reads the type's log, one partition at a time. The
- * controller checks that no node runs the type from before this search until the deletion, so no
- * message can be added meanwhile.
+ * state machines would wait for their outcome forever. A type can only be removed when no node runs
+ * it, so no leader knows about its messages. This class therefore reads the type's log, one
+ * partition at a time. The controller checks that no node runs the type from before this search
+ * until the deletion, so no message can be added meanwhile.
  */
 final class MachineTypeRemovalCheck {
   private final PartitionReaderFactory readers;
-  private final Function<String, CompletionStage<GroupDescription>> describeGroup;
   private final String type;
   private final String topic;
   private final int partitionCount;
 
-  MachineTypeRemovalCheck(
-      PartitionReaderFactory readers,
-      Function<String, CompletionStage<GroupDescription>> describeGroup,
-      String type,
-      TopicDescription topic) {
-    this.describeGroup = describeGroup;
+  MachineTypeRemovalCheck(PartitionReaderFactory readers, String type, TopicDescription topic) {
     this.readers = readers;
     this.type = type;
     this.topic = topic.topic();
@@ -66,49 +57,15 @@ final class MachineTypeRemovalCheck {
   private CompletionStage<Optional<String>> findRejectionReason(
       PartitionReader reader, int partition) {
     UnfinishedMessages messages = new UnfinishedMessages(type);
-    UnpublishedEvents events = new UnpublishedEvents();
-    Consumer<Record> visitor =
-        record -> {
-          messages.apply(record);
-          events.apply(record);
-        };
     return reader
         .earliest()
         .thenCompose(
             start ->
                 reader
                     .latest()
-                    .thenCompose(endOffset -> scan(reader, partition, start, endOffset, visitor)))
-        .thenCompose(done -> findLaggingOutbox(partition, events))
-        .thenApply(outbox -> messages.describeProblem().or(() -> outbox));
-  }
-
-  /**
-   * Compares each outbox's committed offset with the partition's last event, and returns an error
-   * message if an outbox has not published that event.
-   */
-  private CompletionStage<Optional<String>> findLaggingOutbox(
-      int partition, UnpublishedEvents events) {
-    CompletionStage<Optional<String>> rejectionReason =
-        CompletableFuture.completedFuture(Optional.empty());
-    for (String outbox : events.outboxesToCheck()) {
-      String groupId =
-          GroupRequestRules.OUTBOX_PREFIX + GroupRequestRules.machineOutboxName(outbox, topic);
-      rejectionReason =
-          rejectionReason.thenCombine(
-              describeGroup.apply(groupId),
-              (earlier, group) -> {
-                var progress = group.partitions().get(new TopicPartition(topic, partition));
-                if (progress != null && progress.committed() > events.lastEventOffset()) {
-                  return earlier;
-                }
-                return Optional.of(
-                    ("the outbox '%s' has not published all its events. Run the type and the outbox"
-                            + " until it has, or give up those events with Outbox.remove")
-                        .formatted(outbox));
-              });
-    }
-    return rejectionReason;
+                    .thenCompose(
+                        endOffset -> scan(reader, partition, start, endOffset, messages::apply)))
+        .thenApply(done -> messages.describeProblem());
   }
 
   /**

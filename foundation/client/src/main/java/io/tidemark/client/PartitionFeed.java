@@ -7,7 +7,6 @@ import akka.japi.Pair;
 import akka.stream.KillSwitches;
 import akka.stream.OverflowStrategy;
 import akka.stream.SharedKillSwitch;
-import akka.stream.javadsl.Flow;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
@@ -181,11 +180,6 @@ final class PartitionFeed {
             new CommittedOffset(next.partition(), position.offset(), position.lastEpoch()))) {
       startPosition = new StartPosition.At(next.offset(), next.leaderEpoch());
     }
-  }
-
-  /** Returns a flow that passes elements through, and completes when this feed is stopped. */
-  <T> Flow<T, T, NotUsed> untilStopped() {
-    return Flow.<T>create().via(killSwitch.flow());
   }
 
   @Nullable PartitionId partitionId() {

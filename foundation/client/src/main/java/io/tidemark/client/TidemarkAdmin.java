@@ -143,9 +143,9 @@ public final class TidemarkAdmin {
    * <p>Fails as long as any registered node has started the type, even if that node is down. First
    * deploy a release without the type. The type that implements locks cannot be removed.
    *
-   * <p>Also fails while the type has parked messages, undelivered messages or results for other
-   * types, or events that an outbox has not published. To find them, this method reads the type's
-   * whole log, and fails with {@link ReadException} if a partition cannot be read.
+   * <p>Also fails while the type has parked messages, or undelivered messages or results for other
+   * types. To find them, this method reads the type's whole log, and fails with {@link
+   * ReadException} if a partition cannot be read.
    *
    * @param type the type's name, or {@code map.NAME} for a replicated map
    */
@@ -164,7 +164,7 @@ public final class TidemarkAdmin {
               var removal =
                   new ControllerRequest.RemoveMachineType(
                       type, topic.topicId(), ((RemovalAllowed) allowed).formerHosts());
-              return new MachineTypeRemovalCheck(readers, groups::describe, type, topic)
+              return new MachineTypeRemovalCheck(readers, type, topic)
                   .run()
                   .thenCompose(done -> sendChange(topic.topic(), removal));
             });
@@ -317,8 +317,8 @@ public final class TidemarkAdmin {
   }
 
   /**
-   * Deletes a group's offsets. Fails with {@link GroupException} when it has members, belongs to an
-   * outbox, or does not exist.
+   * Deletes a group's offsets. Fails with {@link GroupException} when it has members or does not
+   * exist.
    */
   public CompletionStage<Done> deleteGroup(String groupId) {
     return pool.deliver(groups.delete(groupId));

@@ -2,7 +2,6 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.NotUsed;
-import akka.annotation.ApiMayChange;
 import akka.stream.ActorAttributes;
 import akka.stream.Materializer;
 import akka.stream.Supervision;
@@ -115,21 +114,6 @@ public final class Transactional {
                 settings,
                 (fetched, record) ->
                     new Message<>(record, fetched.feed().transactionalOffsetOf(record))));
-  }
-
-  /**
-   * Joins the group like {@link #source}, but emits the assigned partitions instead of reading
-   * them. This is a low-level building block for relays that obtain the records in another way,
-   * such as an outbox.
-   *
-   * @throws IllegalArgumentException if the settings have no group ID
-   */
-  @ApiMayChange
-  public static Source<OwnedPartition, Consumer.Control> partitions(
-      ConsumerSettings<?, ?> settings, String topic) {
-    return Consumer.partitionFeeds(
-            settings, Subscriptions.topics(topic), ConsumerActor.CommitMode.BY_TRANSACTIONS)
-        .map(OwnedPartition::new);
   }
 
   /**

@@ -561,33 +561,6 @@ public enum ErrorCode {
   EVENTS_DELETED(1063, false),
 
   /**
-   * The journal rejects the request, because a journal migration into it has not finished or its
-   * entities have moved to another journal. Nothing was written. Finish the migration, or point the
-   * application to the other journal.
-   */
-  JOURNAL_FENCED(1064, false),
-
-  /**
-   * A journal migration cannot finish yet, because an entity has written meanwhile or a projection
-   * or outbox is behind. The data that was copied is kept. Stop the writers, let the readers catch
-   * up, and finish the migration again.
-   */
-  MIGRATION_NOT_READY(1065, false),
-
-  /**
-   * An entity's data differs between the source and the target of a journal migration, or cannot be
-   * copied faithfully. The target may hold a partial copy. Follow the advice in the message before
-   * you switch journals.
-   */
-  MIGRATION_MISMATCH(1066, false),
-
-  /**
-   * The database or persistence plugin on the other side of a journal migration has failed. The
-   * data that was copied is kept. Fix the cause, and run the migration again.
-   */
-  EXTERNAL_JOURNAL_FAILED(1067, false),
-
-  /**
    * A consumer group or a transaction needs the module {@code tidemark-services}, which the nodes
    * lack. The request had no effect. Add that dependency to the application of each node.
    */

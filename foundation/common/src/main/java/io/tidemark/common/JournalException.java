@@ -2,8 +2,8 @@ package io.tidemark.common;
 
 /**
  * Reports that an operation on the replicated journal has failed, such as an entity's write or
- * recovery, a query or a journal migration. After {@link ErrorCode#REQUEST_TIMED_OUT}, it is
- * unknown whether a write was stored.
+ * recovery, or a query. After {@link ErrorCode#REQUEST_TIMED_OUT}, it is unknown whether a write
+ * was stored.
  *
  * <p>Expect these error codes:
  *
@@ -20,8 +20,6 @@ package io.tidemark.common;
  *       ErrorCode#MEMORY_FULL}, {@link ErrorCode#OVERLOADED}
  *   <li>No result: {@link ErrorCode#REQUEST_TIMED_OUT}, {@link ErrorCode#SESSION_EXPIRED}, {@link
  *       ErrorCode#CLIENT_CLOSED}, {@link ErrorCode#UNKNOWN_SERVER_ERROR}
- *   <li>Journal migration: {@link ErrorCode#JOURNAL_FENCED}, {@link ErrorCode#MIGRATION_NOT_READY},
- *       {@link ErrorCode#MIGRATION_MISMATCH}, {@link ErrorCode#EXTERNAL_JOURNAL_FAILED}
  * </ul>
  */
 public final class JournalException extends TidemarkException {

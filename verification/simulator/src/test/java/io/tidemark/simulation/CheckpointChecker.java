@@ -99,7 +99,6 @@ final class CheckpointChecker {
 
   private static Map<String, Object> describe(ReplicatedState state, List<Record> records) {
     Map<String, Object> facts = new TreeMap<>();
-    facts.put("the compaction limit", state.compactionLimit(Long.MAX_VALUE));
     for (Record record : records) {
       facts.put(
           "the key at offset " + record.offset(),

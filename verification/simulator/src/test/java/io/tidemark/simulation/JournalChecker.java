@@ -44,7 +44,7 @@ public final class JournalChecker implements Workload {
   private final Simulation sim;
   private final Map<Integer, JournalHistory> histories = new HashMap<>();
   private final List<SimulatedEntities> clients = new ArrayList<>();
-  private JournalTailReader outboxReader;
+  private JournalTailReader tailReader;
 
   /** The writes that must never be committed, with their streams. */
   final Map<String, StreamId> rejectedWrites = new TreeMap<>();
@@ -71,8 +71,8 @@ public final class JournalChecker implements Workload {
       newClient(nextName++, i == 0 ? -1 : 1 + random.below(sim.topology.nodes())).start(random);
     }
     if (random.happens(0.4)) {
-      outboxReader = new JournalTailReader(sim);
-      outboxReader.start(random);
+      tailReader = new JournalTailReader(sim);
+      tailReader.start(random);
     }
   }
 
@@ -131,7 +131,7 @@ public final class JournalChecker implements Workload {
   }
 
   /**
-   * Describes what still has to recover: a request, a replica or the outbox. Null if nothing does.
+   * Describes what still has to recover: a request, a replica or the query. Null if nothing does.
    */
   @Override
   public String describePending() {
@@ -149,11 +149,11 @@ public final class JournalChecker implements Workload {
         }
       }
     }
-    if (outboxReader != null
+    if (tailReader != null
         && stateOf(0) != null
         && stateOf(0).leader() >= 0
-        && !outboxReader.hasReadAll()) {
-      return "the outbox has not read all";
+        && !tailReader.hasReadAll()) {
+      return "the query has not read all";
     }
     return clients.stream().anyMatch(it -> it.pendingRequests > 0)
         ? "calls to the journal have not ended"
@@ -278,9 +278,9 @@ public final class JournalChecker implements Workload {
       return;
     }
     clients.forEach(it -> it.port.stopped = true);
-    if (outboxReader != null) {
-      outboxReader.port.stopped = true;
-      outboxReader = null;
+    if (tailReader != null) {
+      tailReader.port.stopped = true;
+      tailReader = null;
     }
     rejectedWrites.clear();
     clients.clear();

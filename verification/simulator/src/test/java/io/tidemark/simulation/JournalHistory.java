@@ -89,6 +89,21 @@ public final class JournalHistory {
         .anyMatch(it -> it.head() == StreamHead.NONE && write < it.from() && it.from() < below);
   }
 
+  /** Returns whether all events of the write at this offset have been deleted or purged since. */
+  boolean isDeleted(long write) {
+    for (List<Version> all : versions.values()) {
+      for (Version written : all) {
+        if (written.from() == write) {
+          long lastSequenceNr = written.head().sequenceNr();
+          return all.stream()
+              .anyMatch(
+                  later -> later.from() > write && !later.items().containsKey(lastSequenceNr));
+        }
+      }
+    }
+    return false;
+  }
+
   /** Returns the offsets of the atomic writes in the range, whose end is exclusive. */
   SortedSet<Long> writesIn(long from, long until) {
     return writes.subSet(Math.min(from, until), until);

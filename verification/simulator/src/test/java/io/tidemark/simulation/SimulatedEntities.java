@@ -246,7 +246,7 @@ public final class SimulatedEntities {
   }
 
   public CompletableFuture<Void> purge(String id) {
-    return trackRequest("purge", events.purge(id, "", /* dropsUnread= */ false), done -> {});
+    return trackRequest("purge", events.purge(id, ""), done -> {});
   }
 
   /**

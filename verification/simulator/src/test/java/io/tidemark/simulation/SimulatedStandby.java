@@ -5,7 +5,6 @@ import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.FetchRequest;
-import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.Standby;
@@ -88,7 +87,7 @@ public final class SimulatedStandby {
   ReplicatedState newState(ReplicatedStateContext context, UUID salt) {
     String topic = host.image().topicsById().get(partition.topicId()).name();
     return topic.equals(TopicName.JOURNAL)
-        ? new JournalState(context, salt, ReaderRegistry.DEFAULT_MAX_WAIT)
+        ? new JournalState(context, salt)
         : new MachineHost<>(
             broker.node().sim.machines.logicOn(broker.node(), topic), context, salt);
   }

@@ -40,21 +40,6 @@ class PekkoEditionTest {
     assertTrue(
         Files.readString(target.resolve("docs/adr/README.md")).contains(keptRecord),
         "the index must link to " + keptRecord);
-
-    // The tables of Pekko's JDBC projections have a prefix, but those of its R2DBC projections do
-    // not.
-    assertTrue(
-        translation(target, "JdbcProjectionOffsets.java")
-            .contains("\"pekko_projection_offset_store\""));
-    assertTrue(
-        translation(target, "R2dbcProjectionOffsets.java")
-            .contains("\"projection_timestamp_offset_store\""));
-    String guide = Files.readString(target.resolve("docs/how-to/journal-migration.md"));
-    assertTrue(guide.contains("insert into projection_timestamp_offset_store"));
-  }
-
-  private static String translation(Path target, String fileName) throws IOException {
-    return Files.readString(target.resolve(ROOT.relativize(ProjectTree.file(fileName))));
   }
 
   @Test

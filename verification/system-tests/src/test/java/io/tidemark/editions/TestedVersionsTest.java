@@ -90,7 +90,7 @@ class TestedVersionsTest {
     assertHasRun(output, tested.version());
     if (projects) {
       assertThat(output)
-          .contains("Projected: Deposit[account=anna, amount=5]", "Stored: JournalOffset");
+          .contains("Projected: Deposit[account=anna, amount=5]", "Offset: JournalOffset");
     }
   }
 

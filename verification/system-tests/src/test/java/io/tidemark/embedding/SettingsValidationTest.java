@@ -42,7 +42,6 @@ class SettingsValidationTest {
           "tidemark.consumer.rack",
           "tidemark.entities.journal.journal-name",
           "tidemark.entities.query.journal-name",
-          "tidemark.entities.query-after-migration.journal-name",
           "tidemark.entities.snapshot-store.journal-name",
           "tidemark.entities.state-store.journal-name",
           "tidemark.kafka.advertised-host",

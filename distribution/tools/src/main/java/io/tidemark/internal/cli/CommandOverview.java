@@ -27,8 +27,6 @@ final class CommandOverview {
         restore              Restore a cluster or one topic from a backup.
 
       Repair:
-        skip-event           Let an outbox skip the event at which it fails.
-        reader               Retire or resume an outbox or a projection.
         release-lock         Take a lock from its holder.
         quorum               Repair, recover or fork the quorum of stopped nodes.
 

@@ -5,11 +5,9 @@ import io.tidemark.internal.cli.admin.HistoryCommand;
 import io.tidemark.internal.cli.admin.MachineCommand;
 import io.tidemark.internal.cli.admin.PartitionCommand;
 import io.tidemark.internal.cli.admin.RaiseFeatureLevelCommand;
-import io.tidemark.internal.cli.admin.ReaderCommand;
 import io.tidemark.internal.cli.admin.ReleaseLockCommand;
 import io.tidemark.internal.cli.admin.RemoveMachineTypeCommand;
 import io.tidemark.internal.cli.admin.RestoreCommand;
-import io.tidemark.internal.cli.admin.SkipEventCommand;
 import io.tidemark.internal.cli.admin.StatusCommand;
 import io.tidemark.internal.cli.console.FailureFormatter;
 import io.tidemark.internal.cli.console.VersionProvider;
@@ -38,8 +36,6 @@ import picocli.CommandLine.Command;
       PartitionCommand.class,
       RaiseFeatureLevelCommand.class,
       HistoryCommand.class,
-      SkipEventCommand.class,
-      ReaderCommand.class,
       MachineCommand.class,
       ReleaseLockCommand.class,
       RemoveMachineTypeCommand.class,

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -17,22 +16,16 @@ import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.internal.hosting.JournalOutboxClient;
 import io.tidemark.cluster.internal.hosting.Services;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.entityjournal.IndexKey;
-import io.tidemark.internal.entityjournal.StreamId;
-import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineException;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
 import io.tidemark.machines.Query;
-import io.tidemark.machines.internal.StartedMachineType;
 import io.tidemark.machines.internal.core.MachinesStatus;
-import io.tidemark.machines.internal.core.OutboxCalls;
 import io.tidemark.management.TidemarkDashboard;
 import io.tidemark.recipes.FencedLock;
 import io.tidemark.recipes.Locks;
@@ -53,7 +46,6 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 @Tag("long")
 class MachineTopicsTest {
-  private static final Register REGISTER_OUTBOX = new Register(OutboxCalls.readerId("o"), 0);
 
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
@@ -130,50 +122,6 @@ class MachineTopicsTest {
                 Stream.of(arguments),
                 Stream.of("--at", "127.0.0.1:" + join(server).localAddress().getPort()))
             .toArray(String[]::new));
-  }
-
-  @Test
-  void skip_event_command_accepts_only_the_journal_event_on_which_the_outbox_failed() {
-    var outbox = new JournalOutboxClient(Services.of(Node.of(TIDEMARK.node(1))).journal(), "o");
-    join(outbox.updateReader(outbox.partitionOf("A|a & b"), REGISTER_OUTBOX));
-    assertFalse(join(outbox.reportFailure("A|a & b", 2, 7)));
-
-    assertEquals(1, run("skip-event", "outbox/o", "A|a & b", "3"));
-    assertFalse(join(outbox.reportFailure("A|a & b", 2, 7)));
-    assertEquals(0, run("skip-event", "outbox/o", "A|a & b", "2"));
-    assertTrue(join(outbox.reportFailure("A|a & b", 2, 7)));
-  }
-
-  @Test
-  void skip_event_command_accepts_only_the_state_machine_event_on_which_the_outbox_failed() {
-    var type = MachineType.of("published", 0).withPartitions(1);
-    var outbox = StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).outboxClient("o");
-    join(outbox.updateReader(0, REGISTER_OUTBOX));
-    assertFalse(join(outbox.reportFailure("a & b", 2, 1)));
-
-    assertEquals(1, run("skip-event", "--topic", type.topic(), "outbox/o", "a & b", "3"));
-    assertEquals(0, run("skip-event", "--topic", type.topic(), "outbox/o", "a & b", "2"));
-    assertTrue(join(outbox.reportFailure("a & b", 2, 1)));
-  }
-
-  @Test
-  void reader_command_retires_a_known_projection_or_outbox_for_good() {
-    var journal = Services.of(Node.of(TIDEMARK.node(1))).journal();
-    var projection =
-        new Register(IndexKey.tag(StreamId.Kind.EVENTS, "tag").readerId("projection/a & b"), 0);
-    var type = MachineType.of("retiring", 0).withPartitions(1);
-    var outbox = StartedMachineType.of(Machines.get(TIDEMARK.node(1)).init(type)).outboxClient("o");
-    join(journal.updateReader(3, projection));
-    join(outbox.updateReader(0, REGISTER_OUTBOX));
-
-    assertEquals(1, run("reader", "retire", "outbox/unknown"));
-    assertEquals(0, run("reader", "retire", "projection/a & b"));
-    assertEquals(0, run("reader", "retire", "--topic", type.topic(), "outbox/o"));
-
-    assertThatThrownBy(() -> join(journal.updateReader(3, projection)))
-        .hasMessageContaining("was retired");
-    assertThatThrownBy(() -> join(outbox.updateReader(0, REGISTER_OUTBOX)))
-        .hasMessageContaining("was retired");
   }
 
   @Test

@@ -207,7 +207,7 @@ class SecondClusterTest {
                           .whenSideEffectsAllowed()
                           .toCompletableFuture())
               .toList();
-      releases.forEach(it -> assertFalse(it.isDone(), "outboxes and elections must wait"));
+      releases.forEach(it -> assertFalse(it.isDone(), "jobs and elections must wait"));
       await(staging.client().admin().backups().finishRestore());
       releases.forEach(it -> await(it));
 

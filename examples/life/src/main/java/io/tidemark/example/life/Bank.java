@@ -8,13 +8,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.cluster.sharding.typed.javadsl.EntityRef;
-import akka.cluster.typed.ClusterSingleton;
-import akka.cluster.typed.SingletonActor;
 import akka.persistence.query.typed.EventEnvelope;
-import akka.projection.ProjectionBehavior;
-import akka.projection.ProjectionId;
-import akka.projection.eventsourced.javadsl.EventSourcedProvider;
-import akka.projection.javadsl.Handler;
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
 import io.tidemark.client.NewTopic;
@@ -23,13 +17,10 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.entities.JournalQueries;
-import io.tidemark.entities.Outbox;
 import io.tidemark.machines.MachineException;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.Machines;
 import io.tidemark.management.TidemarkManagement;
-import io.tidemark.projection.TidemarkProjection;
 import io.tidemark.recipes.FencedLock;
 import io.tidemark.recipes.Locks;
 import io.tidemark.serialization.Serializer;
@@ -37,7 +28,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
-import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
@@ -54,7 +44,6 @@ import java.util.concurrent.TimeUnit;
  */
 public final class Bank {
   static final int CUSTOMERS = 6;
-  static final String PROJECTED = "projected";
   static final String PUBLISHED = "published";
 
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -72,42 +61,20 @@ public final class Bank {
     sharding.init(Entity.of(Customer.TYPE, entity -> new Customer(entity.getEntityId())));
 
     TidemarkClient client = Tidemark.get(system).client();
-    for (String topic : List.of(PROJECTED, PUBLISHED)) {
-      client.ensureTopic(NewTopic.of(topic, 1)).toCompletableFuture().join();
-    }
-    var producerSettings =
-        ProducerSettings.create(client, Serializer.string(), Serializer.string());
-    Producer<String, String> producer = Producer.create(producerSettings);
-    startProjection(system, producer);
-    Outbox.<Customer.Noted, String, String>start(
-        system,
-        PUBLISHED,
-        "Customer",
-        producerSettings,
-        envelope -> List.of(line(PUBLISHED, envelope)));
+    client.ensureTopic(NewTopic.of(PUBLISHED, 1)).toCompletableFuture().join();
+    Producer<String, String> producer =
+        Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()));
+    new EventReader<Customer.Noted>(
+            system, PUBLISHED, "Customer", envelope -> publish(producer, envelope))
+        .start();
   }
 
-  private static void startProjection(ActorSystem<?> system, Producer<String, String> producer) {
-    Handler<EventEnvelope<Customer.Noted>> handler =
-        Handler.fromFunction(
-            envelope -> producer.send(line(PROJECTED, envelope)).thenApply(sent -> Done.done()));
-    var projection =
-        TidemarkProjection.atLeastOnce(
-                ProjectionId.of(PROJECTED, "all"),
-                EventSourcedProvider.<Customer.Noted>eventsBySlices(
-                    system, JournalQueries.IDENTIFIER, "Customer", 0, 1023),
-                () -> handler)
-            .withRestartBackoff(Duration.ofMillis(200), Duration.ofSeconds(5), 0.2);
-    ClusterSingleton.get(system)
-        .init(
-            SingletonActor.of(ProjectionBehavior.create(projection), PROJECTED)
-                .withStopMessage(ProjectionBehavior.stopMessage()));
-  }
-
-  private static ProducerRecord<String, String> line(
-      String topic, EventEnvelope<Customer.Noted> envelope) {
-    return new ProducerRecord<>(
-        topic, envelope.persistenceId(), Lines.of(topic, envelope.event().id()));
+  private static CompletionStage<Done> publish(
+      Producer<String, String> producer, EventEnvelope<Customer.Noted> envelope) {
+    String line = Lines.of(PUBLISHED, envelope.event().id());
+    return producer
+        .send(new ProducerRecord<>(PUBLISHED, envelope.persistenceId(), line))
+        .thenApply(metadata -> Done.done());
   }
 
   public static void main(String[] args) throws IOException {

@@ -1,7 +1,7 @@
 package io.tidemark.example.life;
 
 /**
- * Formats the text lines that the sample bank's accounts, projection and outbox write. It is a
+ * Formats the text lines that the sample bank's accounts and its reader of events write. It is a
  * separate class so that the test can simulate a bad deployment by replacing it with a version that
  * makes their handlers fail.
  */

@@ -104,7 +104,7 @@ final class Audit {
 
   /**
    * Fails immediately if a line is lost or duplicated. Waits for the lines that messages, timers,
-   * the projection and the outbox write asynchronously.
+   * and the reader of events write asynchronously.
    */
   void checkBooks() throws InterruptedException {
     Set<String> awaited = ledger.completed(checkedBooks());

@@ -55,9 +55,7 @@ final class Client {
       books.addAll(lines);
       books.addAll(read("notes", customer));
     }
-    for (String topic : List.of(Bank.PROJECTED, Bank.PUBLISHED)) {
-      books.addAll(site.read(topic, Deserializer.string(), IsolationLevel.READ_COMMITTED));
-    }
+    books.addAll(site.read(Bank.PUBLISHED, Deserializer.string(), IsolationLevel.READ_COMMITTED));
     return books;
   }
 

@@ -119,9 +119,9 @@ final class Ledger {
   private void checkNoSurplus(List<String> books) {
     assertNone("Refused, undone or never ordered", books.stream().filter(it -> !isPossible(it)));
     Set<String> seen = new HashSet<>();
-    // A projection's handler runs at least once.
+    // The reader publishes each event at least once.
     assertNone(
-        "Doubled", books.stream().filter(it -> !seen.add(it) && !it.startsWith(Bank.PROJECTED)));
+        "Doubled", books.stream().filter(it -> !seen.add(it) && !it.startsWith(Bank.PUBLISHED)));
   }
 
   private boolean isPossible(String line) {

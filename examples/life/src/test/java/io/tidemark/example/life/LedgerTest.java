@@ -38,11 +38,10 @@ class LedgerTest {
   }
 
   @Test
-  void a_published_write_is_also_expected_to_be_stored_and_projected() {
+  void a_published_write_is_also_expected_to_be_stored() {
     long id = ledger.begin(WriteKind.NOTE);
     assertEquals(
-        Set.of("noted " + id, "projected " + id, "published " + id),
-        ledger.completed(List.of("published " + id)));
+        Set.of("noted " + id, "published " + id), ledger.completed(List.of("published " + id)));
   }
 
   @Test

@@ -76,7 +76,7 @@ final class Life implements AutoCloseable {
       case ROLL_BACK -> operator.deploy(releases.classPath(1));
       case DEPLOY_A_BUG -> {
         operator.deploy(releases.classPath(3));
-        audit.duringFault(anyNode(), "WORK_PARKED", "BACKGROUND_TASK_FAILED");
+        audit.duringFault(anyNode(), "WORK_PARKED");
         audit.checkedBooks();
         operator.deploy(releases.classPath(2));
       }
@@ -127,15 +127,12 @@ final class Life implements AutoCloseable {
       Operator.of(copy).awaitStatus(1, it -> it.problems().containsKey("RESTORE_UNFINISHED"));
       long id = ledger.now();
       assertEquals("Done", tester.call("TRANSFER", id).body());
-      assertEquals("Done", tester.call("NOTE", id).body());
       backUp(copy);
 
       // The original completes later writes meanwhile. The copy must keep its own work paused.
       audit.afterStep(anyNode());
       List<String> books = tester.readBooks();
-      for (String held : List.of("settled", Bank.PROJECTED, Bank.PUBLISHED)) {
-        assertFalse(books.contains(held + " " + id), "The staging copy has " + held + " a write");
-      }
+      assertFalse(books.contains("settled " + id), "The staging copy has settled a write");
     }
   }
 

@@ -5,7 +5,7 @@ import java.util.List;
 /** A kind of write, with the lines that it must eventually add to the bank's data. */
 enum WriteKind {
   TRANSFER("sent", "received", "confirmed", "settled"),
-  NOTE("noted", Bank.PROJECTED, Bank.PUBLISHED),
+  NOTE("noted", Bank.PUBLISHED),
   LOCK;
 
   private final List<String> words;

@@ -46,8 +46,8 @@ public final class CartExample {
       Shop shop = Stream.of(1, 2, 3).map(id -> new Shop(nodes.node(id))).toList().get(0);
       askCarts(CARTS, cart -> shop.setQuantity(cart, "tea", 2));
 
-      // The kill comes when the projection has counted the tea, but has not yet saved all offsets.
-      awaitTea(shop);
+      // The kill comes when the reader has counted the tea, but may not have saved its offset yet.
+      awaitQuantity(shop, "tea", 2 * CARTS);
       nodes.kill(2);
       System.out.println("Killed node 2.");
 
@@ -56,16 +56,19 @@ public final class CartExample {
               .filter(cart -> cart.items().equals(Map.of("tea", 2, "cocoa", 1)))
               .count();
       askCarts(CARTS / 2, shop::checkOut);
-      askCarts(CARTS, shop::awaitProjection);
+      awaitQuantity(shop, "cocoa", CARTS);
       return new Outcome(intact, quantityOf(shop, "tea"), quantityOf(shop, "cocoa"), orders(nodes));
     }
   }
 
+  /** Waits for the orders of half of the carts, and returns them without repetitions. */
   static List<String> orders(TidemarkTestKit nodes) throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
     while (true) {
       List<String> orders =
-          nodes.read(Shop.ORDERS, Deserializer.string(), IsolationLevel.READ_COMMITTED);
+          nodes.read(Shop.ORDERS, Deserializer.string(), IsolationLevel.READ_COMMITTED).stream()
+              .distinct()
+              .toList();
       if (orders.size() >= CARTS / 2 || System.nanoTime() - deadline > 0) {
         return orders;
       }
@@ -73,9 +76,10 @@ public final class CartExample {
     }
   }
 
-  private static void awaitTea(Shop shop) throws InterruptedException {
+  /** Waits until the read model, which lags behind the carts, has reached the quantity. */
+  static void awaitQuantity(Shop shop, String item, long quantity) throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(90);
-    while (quantityOf(shop, "tea") < 2 * CARTS && System.nanoTime() - deadline < 0) {
+    while (quantityOf(shop, item) < quantity && System.nanoTime() - deadline < 0) {
       TimeUnit.MILLISECONDS.sleep(20);
     }
   }

@@ -1,7 +1,6 @@
 package io.tidemark.example.cart;
 
 import akka.Done;
-import io.tidemark.entities.EventPosition;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.Effect;
 import io.tidemark.machines.Effects;
@@ -13,10 +12,11 @@ import java.util.Map;
 /**
  * The read model: a state machine for each item, which sums the item's quantity over all carts.
  *
- * @param applied the position of the last counted event in each partition of the journal
+ * @param counted the sequence number of the last counted event of each cart that has had the item
  */
-record Popularity(long quantity, Map<String, EventPosition> applied) {
-  record Adjust(int difference, EventPosition position) implements Command<Popularity, Done> {}
+record Popularity(long quantity, Map<String, Long> counted) {
+  record Adjust(int difference, String cart, long sequenceNr)
+      implements Command<Popularity, Done> {}
 
   /** Empties the model of one item before a rebuild. */
   record Clear() implements Command<Popularity, Done> {}
@@ -25,7 +25,7 @@ record Popularity(long quantity, Map<String, EventPosition> applied) {
 
   sealed interface Event {}
 
-  record Adjusted(int difference, EventPosition position) implements Event {}
+  record Adjusted(int difference, String cart, long sequenceNr) implements Event {}
 
   record Cleared() implements Event {}
 
@@ -41,20 +41,19 @@ record Popularity(long quantity, Map<String, EventPosition> applied) {
 
   private Effect<Event, Popularity, Done> adjust(
       Adjust command, Effects<Event, Popularity> effects) {
-    EventPosition position = command.position();
-    if (!position.isAfter(applied.get(position.source()))) {
-      // The projection repeats this event, for example after a crash.
+    if (command.sequenceNr() <= counted.getOrDefault(command.cart(), 0L)) {
+      // The reader repeats this event, for example after a crash.
       return effects.reply(Done.done());
     }
     return effects
-        .persist(new Adjusted(command.difference(), position))
+        .persist(new Adjusted(command.difference(), command.cart(), command.sequenceNr()))
         .thenReply(updated -> Done.done());
   }
 
   private Popularity adjusted(Adjusted event) {
-    Map<String, EventPosition> positions = new HashMap<>(applied);
-    positions.put(event.position().source(), event.position());
-    return new Popularity(quantity + event.difference(), Map.copyOf(positions));
+    Map<String, Long> sequenceNrs = new HashMap<>(counted);
+    sequenceNrs.put(event.cart(), event.sequenceNr());
+    return new Popularity(quantity + event.difference(), Map.copyOf(sequenceNrs));
   }
 
   private Effect<Event, Popularity, Done> clear(Clear command, Effects<Event, Popularity> effects) {

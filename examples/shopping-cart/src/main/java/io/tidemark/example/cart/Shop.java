@@ -7,50 +7,51 @@ import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.pattern.Patterns;
 import akka.persistence.query.typed.EventEnvelope;
+import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.entities.JournalSharding;
-import io.tidemark.entities.Outbox;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;
-import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Starts the sharded carts, a projection that sums the quantity of each item in all carts, and an
- * outbox that publishes an order for each checkout. Create one instance on every node.
+ * Starts the sharded carts, a reader that sums the quantity of each item in all carts, and a reader
+ * that publishes an order for each checkout. Create one instance on every node.
  */
 public final class Shop {
   static final String ORDERS = "orders";
 
   private static final Duration ASK_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration TOTAL_TIMEOUT = Duration.ofSeconds(60);
-  private static final int PROJECTION_RETRIES = 5;
 
   private final ActorSystem<?> system;
-  private final PopularityProjection popularity;
+  private final PopularityModel popularity;
+  private final Producer<String, String> producer;
 
   Shop(ActorSystem<?> system) {
     this.system = system;
     JournalSharding.init(system, Entity.of(Cart.TYPE, entity -> new Cart(entity.getEntityId())));
-    popularity = new PopularityProjection(system);
-
-    // An order must not be repeated, so it goes through the outbox.
-    ProducerSettings<String, String> producerSettings =
-        ProducerSettings.create(
-            Tidemark.get(system).client(), Serializer.string(), Serializer.string());
-    Outbox.<Cart.Event, String, String>start(
-        system, ORDERS, "Cart", producerSettings, Shop::toOrderRecords);
+    popularity = new PopularityModel(system);
+    producer =
+        Producer.create(
+            ProducerSettings.create(
+                Tidemark.get(system).client(), Serializer.string(), Serializer.string()));
+    new EventReader<Cart.Event>(system, "popularity", "Cart", popularity::update).start();
+    new EventReader<Cart.Event>(system, ORDERS, "Cart", this::publishOrder).start();
   }
 
-  private static List<ProducerRecord<String, String>> toOrderRecords(
-      EventEnvelope<Cart.Event> envelope) {
-    if (envelope.event() instanceof Cart.CheckedOut checkedOut) {
-      String cart = envelope.persistenceId();
-      return List.of(new ProducerRecord<>(ORDERS, cart, cart + " " + checkedOut.items()));
+  /** Publishes a checkout at least once. Consumers recognize a repeated order by its cart's ID. */
+  private CompletionStage<Done> publishOrder(EventEnvelope<Cart.Event> envelope) {
+    if (!(envelope.event() instanceof Cart.CheckedOut checkedOut)) {
+      return CompletableFuture.completedFuture(Done.done());
     }
-    return List.of();
+    String cart = envelope.persistenceId();
+    return producer
+        .send(new ProducerRecord<>(ORDERS, cart, cart + " " + checkedOut.items()))
+        .thenApply(metadata -> Done.done());
   }
 
   CompletionStage<Cart.Contents> setQuantity(String cartId, String item, int quantity) {
@@ -64,18 +65,6 @@ public final class Shop {
   /** Returns the item's quantity in all carts, according to the read model. */
   CompletionStage<Long> quantityOf(String item) {
     return popularity.quantityOf(item);
-  }
-
-  /**
-   * Returns a stage that completes when the read model reflects all changes of this cart so far. It
-   * retries, because an instance of the projection does not respond while it is moving to another
-   * node.
-   */
-  CompletionStage<Done> awaitProjection(String cartId) {
-    return Patterns.retry(
-        () -> popularity.awaitEventsOf("Cart|" + cartId, TOTAL_TIMEOUT),
-        PROJECTION_RETRIES,
-        system.executionContext());
   }
 
   /**

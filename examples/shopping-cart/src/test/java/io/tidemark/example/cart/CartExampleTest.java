@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class CartExampleTest {
   @Test
-  void killing_a_node_loses_no_cart_item_keeps_the_read_model_exact_and_duplicates_no_order()
+  void killing_a_node_loses_no_cart_item_keeps_the_read_model_exact_and_publishes_every_order()
       throws Exception {
     CartExample.Outcome outcome = CartExample.run();
 

@@ -26,7 +26,7 @@ class RestoredShopTest {
   @TempDir private Path dir;
 
   @Test
-  void requests_sent_during_a_restore_see_the_restored_carts_and_each_order_is_published_once()
+  void requests_sent_during_a_restore_see_the_restored_carts_and_each_order_is_published()
       throws Exception {
     // The variable may name a bucket in S3.
     String store =
@@ -55,7 +55,6 @@ class RestoredShopTest {
           early.stream().map(reply -> reply.toCompletableFuture().join()).toList());
       askCarts(CARTS, cart -> shops.get(1).setQuantity(cart, "cocoa", 1))
           .forEach(cart -> assertEquals(2, cart.items().get("tea")));
-      // The projection and the outbox are paused until the operator confirms the restore.
       nodes
           .client()
           .admin()
@@ -63,7 +62,8 @@ class RestoredShopTest {
           .finishRestore()
           .toCompletableFuture()
           .get(1, TimeUnit.MINUTES);
-      askCarts(CARTS, shops.get(1)::awaitProjection);
+      CartExample.awaitQuantity(shops.get(1), "tea", 2 * CARTS);
+      CartExample.awaitQuantity(shops.get(1), "cocoa", CARTS / 2);
       assertEquals(2 * CARTS, CartExample.quantityOf(shops.get(1), "tea"));
       assertEquals(CARTS / 2, CartExample.quantityOf(shops.get(1), "cocoa"));
       assertEquals(
@@ -75,7 +75,7 @@ class RestoredShopTest {
     }
   }
 
-  /** At the backup, the projection and the outbox may be at any point of their work. */
+  /** At the backup, the two readers may be at any point of their work. */
   private static void runAndLoseShop(String settings) throws Exception {
     try (TidemarkTestKit nodes = TidemarkTestKit.threeNodes().withSettings(settings).start()) {
       nodes.createTopic(Shop.ORDERS, 1);

@@ -15,8 +15,8 @@ import java.util.function.IntUnaryOperator;
 
 /**
  * Sends the requests that a state machine partition answers without a command or query handler,
- * such as reading a page of IDs or reporting an outbox's progress. It exposes the callback-based
- * session client as a {@link CompletionStage}. This class is thread-safe.
+ * such as reading a page of IDs. It exposes the callback-based session client as a {@link
+ * CompletionStage}. This class is thread-safe.
  */
 public record RuntimeRequestSender(
     Consumer<SessionOperation> client, Duration timeout, ExceptionFactory exceptions) {

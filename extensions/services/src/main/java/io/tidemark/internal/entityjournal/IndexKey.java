@@ -2,8 +2,6 @@ package io.tidemark.internal.entityjournal;
 
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.readers.ReaderId;
-import java.util.Locale;
 
 /**
  * A criterion by which a query selects records of the replicated journal: a tag, an entity type,
@@ -49,12 +47,6 @@ public record IndexKey(StreamId.Kind kind, Attribute by, String name) {
       return type(kind, kind.of(name).entityType()).indexHash();
     }
     return 31 * (31 * name.hashCode() + kind.name().hashCode()) + by.name().hashCode();
-  }
-
-  /** Returns the ID under which a reader with this selection registers in a partition. */
-  public ReaderId readerId(String readerName) {
-    String prefix = (kind + "/" + by + "/").toLowerCase(Locale.ROOT);
-    return new ReaderId(readerName, prefix + name, by == Attribute.TAG);
   }
 
   public static void write(FieldWriter out, IndexKey key) {

@@ -4,13 +4,10 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.readers.ReaderRequest;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.stream.StreamHead;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * A command that a node sends to the leader of one partition of the replicated journal, for example
@@ -35,33 +32,9 @@ public sealed interface JournalCommand {
    * @param offset the expected offset of the last record, or {@link #ANY}
    * @param since the append fails if the entity was purged at or after this offset; {@link #ANY} if
    *     the writer has no such offset
-   * @param allowedWhileClosed whether the leader accepts the append even while the partition is
-   *     closed for a journal migration
    */
-  record Append(
-      String key,
-      long number,
-      long offset,
-      long since,
-      boolean allowedWhileClosed,
-      List<Entry> entries)
-      implements JournalCommand {
-    public Append(String key, long number, long offset, long since, List<Entry> entries) {
-      this(key, number, offset, since, /* allowedWhileClosed= */ false, entries);
-    }
-
-    /** Creates an append that neither an earlier purge nor a running journal migration prevents. */
-    public static Append unfenced(
-        String key, long expectedSequenceNr, long expectedOffset, List<Entry> entries) {
-      return new Append(
-          key,
-          expectedSequenceNr,
-          expectedOffset,
-          /* since= */ Long.MAX_VALUE,
-          /* allowedWhileClosed= */ true,
-          entries);
-    }
-  }
+  record Append(String key, long number, long offset, long since, List<Entry> entries)
+      implements JournalCommand {}
 
   /**
    * One record to append.
@@ -90,11 +63,8 @@ public sealed interface JournalCommand {
    *
    * @param stateTag the tag of the entity's durable state, so that queries by this tag report the
    *     deletion
-   * @param dropsUnread whether the events are also hidden from the outboxes and projections that
-   *     have yet to process them
    */
-  record Purge(String persistenceId, String stateTag, boolean dropsUnread)
-      implements JournalCommand {}
+  record Purge(String persistenceId, String stateTag) implements JournalCommand {}
 
   /**
    * Reads a stream's head for a recovering entity. It is a command rather than a query so that it
@@ -111,15 +81,6 @@ public sealed interface JournalCommand {
    */
   record WithDeadline(long deadlineMs, JournalCommand command) implements JournalCommand {}
 
-  /** Changes the registration of an outbox or a projection. */
-  record ForReader(ReaderRequest request) implements JournalCommand {}
-
-  /**
-   * Closes a partition to entities' recoveries and appends during a journal migration, or reopens
-   * it.
-   */
-  record SetClosed(boolean closed) implements JournalCommand {}
-
   /**
    * The leader's reply to a command.
    *
@@ -127,30 +88,14 @@ public sealed interface JournalCommand {
    * @param position the log end offset in the reply to a {@link Recover} or to a command that
    *     missed its deadline, and −1 otherwise
    * @param timeMs the leader's timestamp for new records, valid only if the position is not −1
-   * @param reader the resulting registration in the reply to {@link ForReader}, if there is one
    */
-  record Result(
-      boolean accepted,
-      StreamHead head,
-      long position,
-      long timeMs,
-      Optional<Registration> reader) {
+  record Result(boolean accepted, StreamHead head, long position, long timeMs) {
     private static final int ACCEPTED = 1;
     private static final int HAS_POSITION = 2;
-    private static final int HAS_READER = 4;
     private static final long ABSENT = -1;
-
-    public Result(boolean accepted, StreamHead head, long position, long timeMs) {
-      this(accepted, head, position, timeMs, Optional.empty());
-    }
 
     public Result(boolean accepted, StreamHead head) {
       this(accepted, head, ABSENT, 0);
-    }
-
-    /** Creates the reply to {@link ForReader}. */
-    public static Result ofReader(Optional<Registration> reader) {
-      return new Result(/* accepted= */ true, StreamHead.NONE, ABSENT, /* timeMs= */ 0, reader);
     }
 
     public ByteBuffer encode() {
@@ -159,15 +104,9 @@ public sealed interface JournalCommand {
       if (position >= 0) {
         flags |= HAS_POSITION;
       }
-      if (reader.isPresent()) {
-        flags |= HAS_READER;
-      }
       out.writeVarlong(flags).writeVarlong(head.sequenceNr()).writeVarlong(head.offset());
       if (position >= 0) {
         out.writeVarlong(position).writeVarlong(timeMs);
-      }
-      if (reader.isPresent()) {
-        Registration.write(out, reader.get());
       }
       return ByteBuffer.wrap(out.toArray());
     }
@@ -194,9 +133,7 @@ public sealed interface JournalCommand {
       boolean hasPosition = (flags & HAS_POSITION) != 0;
       long position = hasPosition ? in.readVarlong() : ABSENT;
       long timeMs = hasPosition ? in.readVarlong() : 0;
-      Optional<Registration> reader =
-          (flags & HAS_READER) != 0 ? Optional.of(Registration.read(in)) : Optional.empty();
-      return new Result((flags & ACCEPTED) != 0, head, position, timeMs, reader);
+      return new Result((flags & ACCEPTED) != 0, head, position, timeMs);
     }
   }
 
@@ -212,8 +149,7 @@ public sealed interface JournalCommand {
           .writeString(append.key())
           .writeVarlong(append.number())
           .writeVarlong(append.offset())
-          .writeVarlong(append.since())
-          .writeVarlong(append.allowedWhileClosed() ? 1 : 0);
+          .writeVarlong(append.since());
       out.writeList(
           append.entries(),
           (entryOut, entry) ->
@@ -224,15 +160,10 @@ public sealed interface JournalCommand {
                   .writeBytes(entry.value()));
     } else if (this instanceof Purge purge) {
       out.writeVarlong(2).writeString(purge.persistenceId()).writeString(purge.stateTag());
-      out.writeVarlong(purge.dropsUnread() ? 1 : 0);
     } else if (this instanceof Recover recover) {
       out.writeVarlong(4).writeString(recover.key());
     } else if (this instanceof WithDeadline withDeadline) {
       withDeadline.command().write(out.writeVarlong(5).writeVarlong(withDeadline.deadlineMs()));
-    } else if (this instanceof ForReader command) {
-      command.request().write(out.writeVarlong(3));
-    } else if (this instanceof SetClosed change) {
-      out.writeVarlong(6).writeVarlong(change.closed() ? 1 : 0);
     } else {
       throw new IllegalArgumentException("unknown command " + this);
     }
@@ -261,15 +192,12 @@ public sealed interface JournalCommand {
               in.readVarlong(),
               in.readVarlong(),
               in.readVarlong(),
-              in.readVarlong() != 0,
               in.readList(
                   it ->
                       new Entry(
                           it.readVarlong(), it.readVarlong(), it.readVarlong(), it.readBytes())));
-      case 2 -> new Purge(in.readString(), in.readString(), in.readVarlong() != 0);
-      case 3 -> new ForReader(ReaderRequest.read(in));
+      case 2 -> new Purge(in.readString(), in.readString());
       case 4 -> new Recover(in.readString());
-      case 6 -> new SetClosed(in.readVarlong() != 0);
       default -> throw NewerFormatException.unknownKind("journal command", kind);
     };
   }

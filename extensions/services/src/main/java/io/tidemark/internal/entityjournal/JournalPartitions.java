@@ -3,8 +3,6 @@ package io.tidemark.internal.entityjournal;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
-import io.tidemark.internal.readers.ReaderRequest;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.stream.StreamHead;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
@@ -25,13 +23,6 @@ public interface JournalPartitions {
 
   /** Runs a command on the partition's leader at most once, even if it has to be resent. */
   CompletionStage<JournalCommand.Result> runCommand(int partition, JournalCommand command);
-
-  /** Changes a reader's registration, and returns the result unless the reader is unknown. */
-  default CompletionStage<Optional<Registration>> updateReader(
-      int partition, ReaderRequest request) {
-    return runCommand(partition, new JournalCommand.ForReader(request))
-        .thenApply(JournalCommand.Result::reader);
-  }
 
   /**
    * Reads the highest sequence number and the last offset of the records with a key, such as one

@@ -21,15 +21,9 @@ public sealed interface JournalRecord {
   /**
    * One atomic write. Without events, it only raises the entity's highest sequence number.
    *
-   * @param node the writer's broker ID, or a negative number if a journal migration copied the
-   *     events
+   * @param node the writer's broker ID
    */
-  record Events(int node, List<StoredEvent> events) implements JournalRecord {
-    /** Returns whether a journal migration copied these events from another journal. */
-    public boolean migrated() {
-      return node < 0;
-    }
-  }
+  record Events(int node, List<StoredEvent> events) implements JournalRecord {}
 
   /**
    * One chunk of a value that exceeds a record. It counts only once a {@link LargeValueCommit}
@@ -44,7 +38,7 @@ public sealed interface JournalRecord {
    * @param firstPart the offset of the value's first chunk
    * @param tags the distinct tags of the events or the state
    */
-  record LargeValueCommit(long firstPart, long lastPart, boolean migrated, List<String> tags)
+  record LargeValueCommit(long firstPart, long lastPart, List<String> tags)
       implements JournalRecord {}
 
   /** Hides the earlier events up to this sequence number. */
@@ -110,10 +104,7 @@ public sealed interface JournalRecord {
     } else if (this instanceof LargeValuePart part) {
       out.writeVarlong(6).writeRaw(part.bytes());
     } else if (this instanceof LargeValueCommit commit) {
-      out.writeVarlong(7)
-          .writeVarlong(commit.firstPart())
-          .writeVarlong(commit.lastPart())
-          .writeVarlong(commit.migrated() ? 1 : 0);
+      out.writeVarlong(7).writeVarlong(commit.firstPart()).writeVarlong(commit.lastPart());
       out.writeList(commit.tags(), FieldWriter::writeString);
     } else {
       throw new IllegalArgumentException("unknown record " + this);
@@ -130,9 +121,7 @@ public sealed interface JournalRecord {
     int kind = (int) in.readVarlong();
     return switch (kind) {
       case 1 -> new Events((int) in.readVarlong(), List.of());
-      case 7 ->
-          new LargeValueCommit(
-              in.readVarlong(), in.readVarlong(), in.readVarlong() == 1, List.of());
+      case 7 -> new LargeValueCommit(in.readVarlong(), in.readVarlong(), List.of());
       default -> decode(value);
     };
   }
@@ -162,10 +151,7 @@ public sealed interface JournalRecord {
       case 6 -> new LargeValuePart(in.remainingBytes());
       case 7 ->
           new LargeValueCommit(
-              in.readVarlong(),
-              in.readVarlong(),
-              in.readVarlong() == 1,
-              in.readList(FieldReader::readString));
+              in.readVarlong(), in.readVarlong(), in.readList(FieldReader::readString));
       default -> throw NewerFormatException.unknownKind("journal record", kind);
     };
   }

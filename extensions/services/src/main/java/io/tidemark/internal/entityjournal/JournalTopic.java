@@ -20,15 +20,4 @@ public record JournalTopic(String topic, int partitions) {
   public int partitionOf(StreamId id) {
     return partitionOf(id.slice());
   }
-
-  /**
-   * Returns an outbox's name in a form that is unique across journals: {@code orders} for the
-   * default journal, and {@code orders@billing} for the journal {@code billing}.
-   */
-  public String outboxName(String name) {
-    if (topic.equals(TopicName.JOURNAL)) {
-      return name;
-    }
-    return name + "@" + topic.substring(TopicName.JOURNAL.length() + 1);
-  }
 }

@@ -1,9 +1,7 @@
 package io.tidemark.internal.entityjournal;
 
-import io.tidemark.internal.readers.ReaderId;
 import java.util.Collections;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Selects the records that a replica of the replicated journal returns to a query such as {@code
@@ -12,15 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param needsValues false if the query needs no event or state payloads, as when it lists
  *     persistence IDs, so that the replica may omit them
- * @param reader the registered outbox or projection that scans, or null for any other query. Only
- *     such a reader can receive the events of a purged entity
  */
-public record ScanFilter(
-    List<IndexKey> terms,
-    int minSlice,
-    int maxSlice,
-    boolean needsValues,
-    @Nullable ReaderId reader) {
+public record ScanFilter(List<IndexKey> terms, int minSlice, int maxSlice, boolean needsValues) {
   private static final int MAX_INDEX_KEYS = 4;
 
   public ScanFilter {
@@ -35,20 +26,16 @@ public record ScanFilter(
   }
 
   public static ScanFilter of(IndexKey... indexKeys) {
-    return new ScanFilter(List.of(indexKeys), 0, StreamId.SLICES - 1, true, /* reader= */ null);
+    return new ScanFilter(List.of(indexKeys), 0, StreamId.SLICES - 1, true);
   }
 
   public ScanFilter inSlices(int min, int max) {
-    return new ScanFilter(terms, min, max, needsValues, reader);
-  }
-
-  public ScanFilter forReader(@Nullable ReaderId newReader) {
-    return new ScanFilter(terms, minSlice, maxSlice, needsValues, newReader);
+    return new ScanFilter(terms, min, max, needsValues);
   }
 
   /** Returns a copy of this filter that lets the replica omit the records' payloads. */
   public ScanFilter withoutValues() {
-    return new ScanFilter(terms, minSlice, maxSlice, false, reader);
+    return new ScanFilter(terms, minSlice, maxSlice, false);
   }
 
   /** Returns whether the entity's slice is within this filter's range of slices. */

@@ -2,10 +2,7 @@ package io.tidemark.internal.entityjournal;
 
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.readers.ReaderId;
 import java.nio.ByteBuffer;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Asks a replica of the replicated journal for the next records of its partition that match a
@@ -36,13 +33,8 @@ public record ScanRequest(
    * no entry if the replica knows of no purge.
    */
   public static ScanRequest lastPurgeOf(StreamId id) {
-    return lastPurgeOf(id, /* reader= */ null);
-  }
-
-  /** Like {@link #lastPurgeOf(StreamId)}, but ignores purges that leave a reader their events. */
-  public static ScanRequest lastPurgeOf(StreamId id, @Nullable ReaderId reader) {
     return new ScanRequest(
-        ScanFilter.of(IndexKey.entity(id)).forReader(reader),
+        ScanFilter.of(IndexKey.entity(id)),
         LogPosition.START,
         /* until= */ 0,
         /* maxBytes= */ 0,
@@ -61,8 +53,7 @@ public record ScanRequest(
     FieldWriter out = new FieldWriter().writeVarlong(0).writeList(filter.terms(), IndexKey::write);
     out.writeVarlong(filter.minSlice())
         .writeVarlong(filter.maxSlice())
-        .writeVarlong(filter.needsValues() ? 1 : 0)
-        .writeList(Stream.ofNullable(filter.reader()).toList(), ReaderId::write);
+        .writeVarlong(filter.needsValues() ? 1 : 0);
     return from.write(out)
         .writeVarlong(until)
         .writeVarlong(maxBytes)
@@ -84,8 +75,7 @@ public record ScanRequest(
             in.readList(IndexKey::read),
             (int) in.readVarlong(),
             (int) in.readVarlong(),
-            in.readVarlong() == 1,
-            in.readList(ReaderId::read).stream().findAny().orElse(null));
+            in.readVarlong() == 1);
     return new ScanRequest(
         filter,
         LogPosition.read(in),

@@ -93,13 +93,6 @@ public record ScannedRecord(
     return new ScannedRecord(id, offset, epoch, link, newStatus, newValue);
   }
 
-  /** Returns whether a journal migration copied this record's events from another journal. */
-  public boolean isMigrated() {
-    JournalRecord fields = value.hasRemaining() ? JournalRecord.decodeLeadingFields(value) : null;
-    return (fields instanceof JournalRecord.Events write && write.migrated())
-        || (fields instanceof JournalRecord.LargeValueCommit commit && commit.migrated());
-  }
-
   public boolean isPurge() {
     return status == Status.PURGE;
   }

@@ -6,7 +6,6 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
 import java.nio.ByteBuffer;
-import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -159,22 +158,6 @@ public interface ReplicatedState {
    */
   default int codeVersion() {
     return 1;
-  }
-
-  /**
-   * Returns the offset from which log compaction must keep all records. It must not exceed {@code
-   * appliedOffset}.
-   */
-  default long compactionLimit(long appliedOffset) {
-    return appliedOffset;
-  }
-
-  /**
-   * Returns the outboxes and projections for which compaction waits, each with the share of the
-   * maximum wait that it has used up. Only the leader reports them.
-   */
-  default Map<String, Double> readerWaitRatios() {
-    return Map.of();
   }
 
   /**

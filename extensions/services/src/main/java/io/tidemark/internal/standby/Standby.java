@@ -447,13 +447,12 @@ public final class Standby implements CoordinatorCore {
 
   /**
    * Sends the local replica its compaction limit, the offset from which log compaction must keep
-   * every record. The limit protects records that the state has yet to apply, or that an outbox has
-   * yet to publish to another topic.
+   * every record. The limit protects the records that the state has yet to apply.
    */
   private void maybeSendCompactionLimit(LogApplier applier) {
-    long limit = applier.state.compactionLimit(applier.appliedOffset());
-    // Send no limit while the state is first loading. It does not know all outboxes yet, so
-    // compaction could remove records that they still need.
+    long limit = applier.appliedOffset();
+    // Send no limit while the state is first loading. The replica compacts nothing until it has
+    // one.
     boolean hasLoaded = sentCompactionLimit >= 0 || applier.isCaughtUp();
     // An unchanged limit is resent periodically, because a replica forgets it when it restarts.
     boolean needsSending =
@@ -505,7 +504,6 @@ public final class Standby implements CoordinatorCore {
             applier.appliedOffset(),
             applier.runtimeRecords.sessions.size(),
             sender.agreedTime().earliestMs(),
-            applier.state.readerWaitRatios(),
             applier.state.status());
     setup.statusListener().accept(snapshot);
   }

@@ -1,7 +1,6 @@
 package io.tidemark.internal.standby;
 
 import io.tidemark.internal.protocol.PartitionId;
-import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +16,6 @@ import org.jspecify.annotations.Nullable;
  * @param appliedOffset all records below this offset are applied
  * @param timestampMs when this snapshot was taken, in ms since the epoch. No new snapshot is taken
  *     while one of the application's handlers blocks
- * @param readerWaitRatios see {@code ReplicatedState.readerWaitRatios}
  * @param state further monitoring data that is specific to state machines or to the journal, from
  *     {@code ReplicatedState.status}, or null if there is none
  */
@@ -31,5 +29,4 @@ public record StandbyStatus(
     long appliedOffset,
     int sessions,
     long timestampMs,
-    Map<String, Double> readerWaitRatios,
     @Nullable Object state) {}

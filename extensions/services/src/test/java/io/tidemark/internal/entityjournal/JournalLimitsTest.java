@@ -9,13 +9,9 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.entityjournal.state.JournalState;
 import io.tidemark.internal.format.FieldReader;
-import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
-import io.tidemark.internal.readers.ReaderId;
-import io.tidemark.internal.readers.ReaderRegistry;
-import io.tidemark.internal.readers.ReaderRequest.Register;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -37,8 +33,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class JournalLimitsTest {
   private final MemoryBudget memory = new MemoryBudget(16 << 20);
   private final JournalState state =
-      new JournalState(
-          runtime(ReplicatedStateContext.class), new UUID(1, 1), ReaderRegistry.DEFAULT_MAX_WAIT);
+      new JournalState(runtime(ReplicatedStateContext.class), new UUID(1, 1));
   private long end;
 
   JournalLimitsTest() {
@@ -91,21 +86,10 @@ class JournalLimitsTest {
     assertEquals(ErrorCode.MEMORY_FULL, write("new"));
     assertEquals(1, end);
     assertEquals(ErrorCode.NONE, write("old"));
-    assertEquals(ErrorCode.NONE, run(new JournalCommand.Purge("old", "", false)));
+    assertEquals(ErrorCode.NONE, run(new JournalCommand.Purge("old", "")));
     assertEquals(3, end);
     others.close();
     assertEquals(ErrorCode.NONE, write("new"));
-  }
-
-  @Test
-  void the_number_of_outboxes_is_reported_as_a_ratio_of_the_limit() {
-    for (int i = 0; i < 750; i++) {
-      ReaderId reader = IndexKey.all(StreamId.Kind.EVENTS).readerId("outbox/" + i);
-      run(new JournalCommand.ForReader(new Register(reader, 0)));
-    }
-    state.handleTimePassed();
-
-    assertEquals(0.75, memory.usedRatio(CapacityLimit.OUTBOXES));
   }
 
   /** Collects the numbers of a checkpoint in the order of the calls, without validating them. */

@@ -97,7 +97,6 @@ class StandbySetTest {
         /* appliedOffset= */ 0,
         /* sessions= */ 0,
         /* timestampMs= */ 0,
-        Map.of(),
         /* state= */ null);
   }
 }

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers which {@code TidemarkClient} the Tidemark node in this actor system has created for
- * itself. The application shares that client with services such as outboxes, so the application
- * must not be able to stop the client while the node runs. Clients also learn here why the node is
- * not ready, because this module cannot depend on the node's classes.
+ * itself. The application shares that client with the node's own services, so the application must
+ * not be able to stop the client while the node runs. Clients also learn here why the node is not
+ * ready, because this module cannot depend on the node's classes.
  */
 public final class NodeOwnedClient implements Extension {
   private static final ExtensionId<NodeOwnedClient> ID =

@@ -9,7 +9,6 @@ import java.util.Locale;
  */
 public enum CapacityLimit {
   SESSIONS,
-  OUTBOXES,
   LOCK_CLAIMS,
   TRANSACTIONAL_IDS,
   GROUPS,

@@ -56,7 +56,7 @@ public final class BackgroundFailures implements Extension {
   /**
    * Lists a task as failing until {@link #clear} is called. A further report replaces the reason.
    *
-   * @param taskName the task's name as the subject of a sentence, such as "Outbox 'orders'"
+   * @param taskName the task's name as the subject of a sentence, such as "Job 'invoices'"
    */
   public void report(String taskName, String reason) {
     put(taskName, reason, false);

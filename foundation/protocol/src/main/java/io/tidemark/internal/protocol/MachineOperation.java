@@ -22,7 +22,6 @@ public enum MachineOperation {
   RETRY_TIMER,
   DISCARD_TIMER,
   LIST,
-  OUTBOX,
   INSPECT,
   /** Discards the waiting messages to the state machine type that the argument names. */
   DISCARD_MESSAGES,

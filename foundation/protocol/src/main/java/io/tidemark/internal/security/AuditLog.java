@@ -119,7 +119,7 @@ final class AuditLog {
     String subject = nameOf(caller) + ": " + permission;
     // Failures are counted separately, so that retries cannot use up the lines for the success.
     int count = 0;
-    if (isAmbiguous(caller, request) && !ReservedResources.isOutbox(permission.name())) {
+    if (isAmbiguous(caller, request)) {
       count = incrementCount(subject + request.getClass().getSimpleName() + error);
     }
     if (count > MAX_AMBIGUOUS_LINES) {

@@ -85,21 +85,12 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
   }
 
   /**
-   * Returns whether this command needs a node's permission. An outbox's commands do, because they
-   * decide which events compaction keeps, and outboxes run only on nodes.
-   */
-  boolean isForNodesOnly() {
-    return operation == MachineOperation.OUTBOX;
-  }
-
-  /**
    * Returns whether the command is written to the audit log. The switch has no default, so that a
    * new operation forces this decision.
    */
   boolean isAudited() {
     return switch (operation) {
       case HANDLE, RETRY_TIMER, DISCARD_TIMER, DISCARD_MESSAGES, OPERATOR_COMMAND -> true;
-      case OUTBOX -> action.equals("SKIP");
       case LIST_PARKED, LIST, INSPECT, FIND_PARKED, DESCRIBE -> false;
     };
   }
@@ -108,7 +99,6 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
   public String toString() {
     return switch (operation) {
       case HANDLE -> "forced release of lock '%.1000s'".formatted(id);
-      case OUTBOX -> "%.20s for outbox '%.1000s'".formatted(action, id);
       case OPERATOR_COMMAND ->
           "operator command %.200s for state machine '%.1000s'".formatted(action, id);
       default -> "%s '%.1000s' of state machine '%.1000s'".formatted(operation, key, id);

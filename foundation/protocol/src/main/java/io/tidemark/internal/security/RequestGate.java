@@ -107,18 +107,13 @@ public final class RequestGate {
     if (request instanceof RunCommands batch) {
       List<MachineAdminCommand> commands = MachineAdminCommand.findAll(batch, topic);
       if (!commands.isEmpty()) {
-        boolean needsNodePermission =
-            caller.kind() == Caller.Kind.CLIENT
-                && commands.stream().anyMatch(MachineAdminCommand::isForNodesOnly);
-        RequiredPermission batchPermission =
-            needsNodePermission ? RequiredPermission.CLUSTER_ACTION : permission;
         executeIfAuthorized(
             caller,
-            batchPermission,
+            permission,
             request,
             onResponse,
             recordAndRespond -> {
-              AuditLog.logCommands(caller, batchPermission, commands);
+              AuditLog.logCommands(caller, request.requiredPermission(topic), commands);
               handler.accept(recordAndRespond);
             });
         return;
@@ -180,10 +175,6 @@ public final class RequestGate {
     RequiredPermission permission = request.requiredPermission();
     if (caller.kind() != Caller.Kind.CLIENT) {
       executeIfAuthorized(caller, permission, request, onResponse, handler);
-      return;
-    }
-    if (ReservedResources.consumesAsOutbox(request)) {
-      reject(request, deny(caller, permission, request), onResponse);
       return;
     }
     // As in Kafka, a client needs access to the group and to its topics.

@@ -4,17 +4,15 @@ import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.protocol.group.GroupRequest;
-import io.tidemark.internal.protocol.group.GroupRequestRules;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Protects the consumer groups, transactional IDs and topics that Tidemark itself depends on.
+ * Protects the topics that Tidemark itself depends on.
  *
  * <p>ACLs with wildcards are written for the application's resources, but they also match
- * Tidemark's. For example, READ on all groups would let a client move an outbox's offsets, so that
- * events are never published. The broker ({@link RequestGate}) therefore also requires a
- * cluster-level permission, such as ALTER, for such requests.
+ * Tidemark's. For example, DELETE on all topics would let a client delete the journal. The broker
+ * ({@link RequestGate}) therefore also requires a cluster-level permission, such as ALTER, for such
+ * requests.
  *
  * <p>Invariant: these rules only ever add a condition to what the ACLs require.
  */
@@ -23,7 +21,7 @@ public final class ReservedResources {
    * The permission that identifies an operator. Whoever has it can change the ACLs, and so could
    * obtain any other permission.
    */
-  public static final RequiredPermission OPERATOR = RequiredPermission.cluster(Operation.ALTER);
+  private static final RequiredPermission OPERATOR = RequiredPermission.cluster(Operation.ALTER);
 
   private ReservedResources() {}
 
@@ -33,14 +31,10 @@ public final class ReservedResources {
     if (operation == Operation.DESCRIBE || operation == Operation.DESCRIBE_CONFIGS) {
       return null;
     }
-    return switch (permission.resource()) {
-      case GROUP -> isOutbox(permission.name()) ? OPERATOR : null;
-      // Any use of the ID would fence the outbox's producer or end its transaction.
-      case TRANSACTIONAL_ID ->
-          isOutbox(permission.name()) ? RequiredPermission.CLUSTER_ACTION : null;
-      case TOPIC -> changesInternalTopic(operation, permission.name()) ? OPERATOR : null;
-      case CLUSTER -> null;
-    };
+    return permission.resource() == Acl.Resource.TOPIC
+            && changesInternalTopic(operation, permission.name())
+        ? OPERATOR
+        : null;
   }
 
   /**
@@ -50,20 +44,6 @@ public final class ReservedResources {
   private static boolean changesInternalTopic(Operation operation, String topic) {
     boolean isCommand = operation == Operation.WRITE && TopicName.isStateMachineTopic(topic);
     return operation != Operation.READ && !isCommand && TopicName.isInternal(topic);
-  }
-
-  /**
-   * Returns whether the request acts as a consumer in an outbox's group. Not even an operator may
-   * do that, because the consumer would take partitions away from the outbox.
-   */
-  static boolean consumesAsOutbox(GroupRequest request) {
-    boolean isReset =
-        request instanceof GroupRequest.CommitOffsets commit
-            && commit.memberId().isEmpty()
-            && !commit.setsInitialOffsets();
-    return request.requiredPermission().operation() == Operation.READ
-        && isOutbox(request.groupId())
-        && !isReset;
   }
 
   /**
@@ -90,15 +70,6 @@ public final class ReservedResources {
     } else if (additional == null) {
       return changesLocksOrJobs(permission) ? "add an ACL that names this topic" : "add an ACL";
     }
-    return additional.equals(OPERATOR)
-        ? "the name is reserved for Tidemark. Clients cannot use it as their own, and administering it also needs ALTER on the cluster"
-        : "the name is reserved for Tidemark's outboxes, so choose another name";
-  }
-
-  /**
-   * Returns whether a group ID or transactional ID has the prefix that is reserved for outboxes.
-   */
-  static boolean isOutbox(@Nullable String name) {
-    return name != null && name.startsWith(GroupRequestRules.OUTBOX_PREFIX);
+    return "the name is reserved for Tidemark. Clients cannot use it as their own, and administering it also needs ALTER on the cluster";
   }
 }

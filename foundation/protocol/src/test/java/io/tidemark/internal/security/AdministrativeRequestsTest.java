@@ -45,7 +45,6 @@ class AdministrativeRequestsTest {
   private static final Caller GUEST = new Caller(Caller.Kind.CLIENT, "guest", "10.0.0.1");
   private static final Caller OPERATOR = new Caller(Caller.Kind.CLIENT, "operator", "10.0.0.2");
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 1), 0);
-  private static final String OUTBOX = "tidemark-outbox-billing";
 
   private final Logger audit = (Logger) LoggerFactory.getLogger("io.tidemark.audit");
   private final ListAppender<ILoggingEvent> lines = new ListAppender<>();
@@ -142,22 +141,12 @@ class AdministrativeRequestsTest {
   }
 
   @Test
-  void outbox_commands_are_rejected_from_clients_and_accepted_from_the_local_application() {
-    assertThat(
-            isAllowed(OPERATOR, command(MachineOperation.HANDLE), command(MachineOperation.OUTBOX)))
-        .isFalse();
-    assertThat(isAllowed(Caller.APPLICATION, command(MachineOperation.OUTBOX))).isTrue();
-  }
-
-  @Test
-  void audit_lines_for_offset_resets_are_rate_limited_except_for_outbox_groups() {
+  void audit_lines_for_offset_resets_are_rate_limited() {
     for (int i = 0; i < 12; i++) {
       isAllowed(GUEST, reset("billing"));
-      isAllowed(OPERATOR, reset(OUTBOX));
     }
 
     assertThat(lines.list).filteredOn(it -> it.toString().contains("guest")).hasSize(10);
-    assertThat(lines.list).filteredOn(it -> it.toString().contains("operator")).hasSize(12);
   }
 
   @Test
@@ -179,28 +168,7 @@ class AdministrativeRequestsTest {
   }
 
   @Test
-  void only_an_operator_changes_the_group_of_an_outbox_and_no_client_joins_it() {
-    List<GroupRequest> requests =
-        recordsOf(GroupRequest.class).map(it -> (GroupRequest) sample(it)).toList();
-
-    assertThat(isAllowed(GUEST, reset(OUTBOX))).isFalse();
-    assertThat(allowedFor(GUEST, requests))
-        .containsOnly("FetchOffsets", "DescribeGroup", "DescribeProducers");
-    assertThat(allowedFor(OPERATOR, requests))
-        .containsOnly(
-            "FetchOffsets",
-            "DescribeGroup",
-            "DescribeProducers",
-            "ListGroups",
-            "DeleteGroup",
-            "DeleteOffsets");
-  }
-
-  @Test
-  void
-      only_operators_may_change_internal_topics_and_no_client_may_use_an_outbox_transactional_id() {
-    assertThat(gate.allows(OPERATOR, RequiredPermission.transactionalId(Operation.WRITE, OUTBOX)))
-        .isFalse();
+  void only_operators_may_change_internal_topics() {
     for (String topic :
         List.of(TopicName.GROUPS, TopicName.TRANSACTIONS, TopicName.LOCKS, "__journal.second")) {
       assertThat(gate.allows(GUEST, RequiredPermission.topic(Operation.READ, topic))).isTrue();
@@ -209,12 +177,6 @@ class AdministrativeRequestsTest {
         assertThat(gate.allows(OPERATOR, RequiredPermission.topic(change, topic))).isTrue();
       }
     }
-  }
-
-  private Stream<String> allowedFor(Caller caller, List<GroupRequest> requests) {
-    return requests.stream()
-        .filter(it -> isAllowed(caller, it))
-        .map(it -> it.getClass().getSimpleName());
   }
 
   private static GroupRequest reset(String group) {
@@ -273,17 +235,17 @@ class AdministrativeRequestsTest {
             .flatMap(AdministrativeRequestsTest::recordsOf);
   }
 
-  /** Builds a value in which every string is the name of an outbox's group. */
+  /** Builds a value in which every string is the name of a group. */
   private static Object sample(Class<?> type) {
     if (type.isEnum()) {
       return type.getEnumConstants()[0];
     } else if (type.isPrimitive()) {
       return Array.get(Array.newInstance(type, 1), 0);
     } else if (type == GroupRequest.class) {
-      return reset(OUTBOX);
+      return reset("billing");
     } else if (!type.isRecord()) {
       return Stream.of(
-              OUTBOX, new UUID(1, 1), List.of(), Set.of(), Map.of(), ByteBuffer.allocate(0))
+              "billing", new UUID(1, 1), List.of(), Set.of(), Map.of(), ByteBuffer.allocate(0))
           .filter(type::isInstance)
           .findFirst()
           .orElse(null);

@@ -27,20 +27,13 @@ enum RecordContent {
 
   private static final ByteBuffer SESSION_PREFIX = utf8("\0\0s");
 
-  /**
-   * The key prefix of the compaction limits of the replicated journal's outboxes. A state machine's
-   * ID may have this prefix, too, so only records with an empty value match.
-   */
-  private static final ByteBuffer JOURNAL_OUTBOX_PREFIX = utf8("holds/");
-
   private static final List<ByteBuffer> BOOKKEEPING_PREFIXES =
       Stream.of(
               "\0\0l", // a leader's first record
               "\0\0v", // the version of the code
               "\0\0r", // the mapping of revisions
               "\0w\0", // the monotonic cluster time
-              "\0a\0", // the last accepted message ID
-              "\0h\0") // the compaction limit of a state machine's outbox
+              "\0a\0") // the last accepted message ID
           .map(RecordContent::utf8)
           .toList();
 
@@ -64,13 +57,7 @@ enum RecordContent {
         return BOOKKEEPING;
       }
     }
-    boolean isJournalOutbox = startsWith(key, JOURNAL_OUTBOX_PREFIX) && hasEmptyValue(record);
-    return isJournalOutbox ? BOOKKEEPING : DATA;
-  }
-
-  private static boolean hasEmptyValue(RecordReader record) {
-    ByteBuffer value = record.value();
-    return value != null && !value.hasRemaining();
+    return DATA;
   }
 
   private static boolean startsWith(ByteBuffer key, ByteBuffer prefix) {

@@ -524,7 +524,7 @@ public final class ReplicaCompactor {
     if (overdueMs > 0 && reason == null) {
       if (readerLimit() < stable) {
         reason =
-            "an outbox, a projection, or this node's copy of the state, has not read the record at offset %s"
+            "this node's copy of the state has not read the record at offset %s"
                 .formatted(readerLimit());
       } else {
         reason = "the last pass could not erase everything, and another one will follow";

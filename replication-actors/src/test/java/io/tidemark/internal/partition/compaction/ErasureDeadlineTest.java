@@ -5,14 +5,12 @@ import static io.tidemark.internal.partition.CompactedPartition.TINY_BUFFERS;
 import static io.tidemark.internal.partition.CompactedPartition.abortMarker;
 import static io.tidemark.internal.partition.CompactedPartition.compactionLags;
 import static io.tidemark.internal.partition.CompactedPartition.tombstone;
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.internal.log.compaction.CompactionSettings;
 import io.tidemark.internal.partition.CompactedPartition;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Set;
 import java.util.function.IntConsumer;
 import org.junit.jupiter.api.Test;
@@ -195,28 +193,13 @@ class ErasureDeadlineTest {
   }
 
   @Test
-  void outbox_progress_records_and_a_session_tombstone_cause_no_rewrite() {
+  void a_session_tombstone_causes_no_rewrite() {
     given(0);
-    var progress = CompactedPartition.builder(tombstone(SESSION));
-    for (int i = 0; i < 2; i++) {
-      progress.append(
-          partition.scenario.wallClockMs(), UTF_8.encode("holds/out"), UTF_8.encode(""), List.of());
-    }
-    partition.write(progress.build(0, -1));
+    partition.write(tombstone(SESSION));
 
     hours(7 * 24);
 
     assertThat(sweeps).isEmpty();
-  }
-
-  @Test
-  void the_old_value_of_a_user_key_that_resembles_an_outbox_key_is_erased() {
-    given(0);
-    partition.write("holds/bob=private", "holds/bob=public");
-
-    hours(7 * 24);
-
-    assertThat(partition.values(1)).doesNotContain("private");
   }
 
   @Test
@@ -268,7 +251,8 @@ class ErasureDeadlineTest {
     partition.write(tombstone("anna"));
     restartDaily(8, day -> {});
     assertThat(partition.status(1).overdueMs()).isBetween(DAY - HOUR, DAY + HOUR);
-    assertThat(partition.status(1).overdueReason()).contains(heldAt < 0 ? "not loaded" : "outbox");
+    assertThat(partition.status(1).overdueReason())
+        .contains(heldAt < 0 ? "not loaded" : "has not read the record");
 
     limit = Long.MAX_VALUE;
     restartDaily(1, day -> {});

@@ -240,8 +240,8 @@ public enum ClusterInvariant {
   /** Each replica's index equals what a scan of the uncompacted log would yield. */
   JOURNAL_INDEX_MATCHES_LOG,
 
-  /** A reader that has set a compaction limit finds every later write that was not purged. */
-  OUTBOX_MISSES_NO_WRITE,
+  /** A query finds every write whose events were not deleted, and no write that was purged. */
+  JOURNAL_QUERY_MATCHES_LOG,
 
   /** Once all faults have ended, all requests complete, and every entity can recover and write. */
   JOURNAL_RECOVERS,

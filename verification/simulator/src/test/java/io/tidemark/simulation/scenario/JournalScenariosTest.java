@@ -16,7 +16,6 @@ import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.SessionResponse;
-import io.tidemark.simulation.JournalTailReader;
 import io.tidemark.simulation.SimulatedEntities;
 import io.tidemark.simulation.SimulatedNode;
 import io.tidemark.simulation.Simulation;
@@ -385,21 +384,6 @@ class JournalScenariosTest {
     await(other.saveSnapshot(ID, /* sequenceNr= */ 1, /* padding= */ 300));
 
     assertEquals(client.lastPayload(), await(other.loadSnapshot(ID)));
-  }
-
-  @Test
-  @Tag("long")
-  void j10_compaction_keeps_deleted_events_that_the_outbox_has_not_read_even_after_restarts() {
-    JournalTailReader outbox = new JournalTailReader(sim);
-    await(outbox.setCompactionLimit());
-    writeUpTo(6);
-    await(client.deleteEvents(ID, 6));
-    sim.nodes().forEach(this::compact);
-    sim.nodes().forEach(this::restart);
-    sim.nodes().forEach(this::compact);
-
-    outbox.read();
-    sim.journal.runUntil(outbox::hasReadAll);
   }
 
   @Test

@@ -38,9 +38,6 @@ class ProcessSettingsTest {
 
   private static final List<String> NODES_IN_THE_TEST_JVM =
       List.of(
-          // <!-- r2dbc --> The other edition usually leaves this test out.
-          "R2dbcApplicationTest.java",
-          // <!-- /r2dbc -->
           "BacklogTest.java",
           "ClientPortTest.java",
           "InProcessNodes.java",

@@ -3,7 +3,6 @@ package io.tidemark.internal.cli.admin;
 import io.tidemark.internal.text.UntrustedText;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeReport;
-import io.tidemark.management.internal.status.ProjectionSummary;
 import io.tidemark.management.internal.status.QuantityFormatter;
 import io.tidemark.management.internal.status.Severity;
 import io.tidemark.management.internal.status.diagnosis.ClusterStatusReport;
@@ -19,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Formats the cluster's health report as the text that {@code tidemark status} prints: a summary,
- * the problems with advice, a table of nodes, the state machine types, the projections, the last
- * backup and recent events.
+ * the problems with advice, a table of nodes, the state machine types, the last backup and recent
+ * events.
  */
 final class StatusFormatter {
   private static final int MAX_EVENTS = 8;
@@ -85,10 +84,6 @@ final class StatusFormatter {
     if (!status.machines().isEmpty()) {
       lines.add("");
     }
-    if (!status.projections().isEmpty()) {
-      status.projections().forEach(projection -> lines.add(formatProjection(projection)));
-      lines.add("");
-    }
     lines.add(formatLastBackup(status.backup()));
     lines.add("");
     lines.add("Last events, as node %s saw them:".formatted(status.reportedBy()));
@@ -106,28 +101,6 @@ final class StatusFormatter {
     return lines.stream()
         .map(UntrustedText::escape)
         .collect(Collectors.joining(System.lineSeparator()));
-  }
-
-  private static String formatProjection(ProjectionSummary projection) {
-    StringBuilder line = new StringBuilder("Projection '%s': ".formatted(projection.name()));
-    if (projection.lag() == ProjectionSummary.UNKNOWN) {
-      line.append("lag unknown");
-    } else {
-      line.append("lag of ").append(QuantityFormatter.count(projection.lag(), "event"));
-    }
-    if (projection.lagMs() > 0) {
-      line.append(
-          ", the oldest from %s ago".formatted(QuantityFormatter.duration(projection.lagMs())));
-    }
-    if (projection.paused() > 0) {
-      line.append(
-          "; %s paused".formatted(QuantityFormatter.count(projection.paused(), "instance")));
-    }
-    if (projection.failing() > 0) {
-      line.append(
-          "; %s failing".formatted(QuantityFormatter.count(projection.failing(), "instance")));
-    }
-    return line.toString();
   }
 
   private static String formatLastBackup(ClusterStatusReport.@Nullable LastBackup backup) {

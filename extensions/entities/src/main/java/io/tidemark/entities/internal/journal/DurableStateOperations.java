@@ -44,14 +44,6 @@ public final class DurableStateOperations {
                             stores.serializationExecutor())));
   }
 
-  /** Reads the committed state. Unlike {@link #get}, this does not wait for writes in flight. */
-  public CompletionStage<GetObjectResult<Object>> readCommitted(String persistenceId) {
-    return stores
-        .call(started -> started.states().get(persistenceId))
-        .thenComposeAsync(
-            state -> deserialize(persistenceId, state), stores.serializationExecutor());
-  }
-
   private CompletionStage<GetObjectResult<Object>> deserialize(
       String persistenceId, Optional<State> state) {
     return state

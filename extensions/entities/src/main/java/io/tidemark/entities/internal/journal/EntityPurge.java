@@ -5,7 +5,6 @@ import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.StreamId.Kind;
-import io.tidemark.internal.entityjournal.projection.Stages;
 import io.tidemark.internal.entityjournal.store.EventStore;
 import io.tidemark.internal.entityjournal.store.StateStore;
 import io.tidemark.internal.stream.StreamHead;
@@ -24,10 +23,8 @@ import java.util.stream.Stream;
  *
  * <p>Invariant: a purge erases nothing in another journal but the entity's own snapshots. If it
  * finds anything else with the ID there, it fails before it has erased anything.
- *
- * @param dropsUnread whether even the readers that began earlier no longer receive the events
  */
-public record EntityPurge(String persistenceId, boolean dropsUnread) {
+public record EntityPurge(String persistenceId) {
   /** The last record of each kind of data that one journal has for the persistence ID. */
   private record Contents(JournalPartitions journal, Map<Kind, StreamHead> heads) {
     Set<Kind> kinds() {
@@ -59,7 +56,7 @@ public record EntityPurge(String persistenceId, boolean dropsUnread) {
                 Stages.traverse(otherJournals.get().toList(), this::readContents)
                     .thenCompose(others -> eraseSnapshotsElsewhere(own, others)))
         // The events go last, because a repeated purge needs them to recognize the snapshots.
-        .thenCompose(done -> erase(journal, dropsUnread));
+        .thenCompose(done -> erase(journal));
   }
 
   private CompletionStage<Contents> readContents(JournalPartitions journal) {
@@ -89,13 +86,13 @@ public record EntityPurge(String persistenceId, boolean dropsUnread) {
                 .formatted(persistenceId, other.journal().journal().topic(), other.kinds()));
       }
     }
-    return Stages.traverse(found, it -> erase(it.journal(), /* hidesUnread= */ false));
+    return Stages.traverse(found, it -> erase(it.journal()));
   }
 
-  private CompletionStage<Void> erase(JournalPartitions journal, boolean hidesUnread) {
+  private CompletionStage<Void> erase(JournalPartitions journal) {
     return new StateStore(journal)
         .get(persistenceId)
         .thenApply(state -> state.map(JournalRecord.State::tag).orElse(""))
-        .thenCompose(tag -> new EventStore(journal).purge(persistenceId, tag, hidesUnread));
+        .thenCompose(tag -> new EventStore(journal).purge(persistenceId, tag));
   }
 }

@@ -19,10 +19,9 @@ import scala.Option;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Builds the {@code EventEnvelope}s that persistence queries, projections and outboxes give to the
- * application. It deserializes each stored event and applies the event adapters from the journal's
- * configuration, as a recovery does. An adapter that a typed behavior defines in its code is not
- * applied.
+ * Builds the {@code EventEnvelope}s that persistence queries give to the application. It
+ * deserializes each stored event and applies the event adapters from the journal's configuration,
+ * as a recovery does. An adapter that a typed behavior defines in its code is not applied.
  */
 public final class EventEnvelopeFactory {
   // <!-- akka -->

@@ -44,12 +44,6 @@ public final class JournalPlugin extends AbstractActor {
   public static final String ID = JournalPluginSettings.DEFAULT_PLUGIN;
 
   /**
-   * The name prefix of a journal migration's actors. They may replay from a journal that the
-   * migration has closed to entities.
-   */
-  public static final String MIGRATION_ACTOR_PREFIX = "tidemark-migration-";
-
-  /**
    * How many pages of events may wait in a recovering actor's mailbox before the replay pauses.
    * Akka's replay protocol has no backpressure of its own.
    */
@@ -174,20 +168,14 @@ public final class JournalPlugin extends AbstractActor {
     long fromSequenceNr = request.fromSequenceNr();
     RecoveryAttempt recovery = RecoveryPermitsMailbox.recoveryOf(system, request.persistentActor());
     EntityIncarnation incarnation = newIncarnation(request.persistentActor(), persistenceId);
-    boolean isMigrationReader =
-        request.persistentActor().path().name().startsWith(MIGRATION_ACTOR_PREFIX);
     Optional<EntityHeads> cachedHeads = recovery.validHeads(persistenceId, stores.writeTracker());
     stores
         .callInOrder(
             sequencer,
             persistenceId,
-            started -> {
-              if (isMigrationReader) {
-                return started.events().readHead(persistenceId);
-              }
-              return recovery.lendPermitDuring(
-                  incarnation.recover(started.events(), fromSequenceNr - 1, cachedHeads));
-            })
+            started ->
+                recovery.lendPermitDuring(
+                    incarnation.recover(started.events(), fromSequenceNr - 1, cachedHeads)))
         .thenCompose(
             head ->
                 stores

@@ -20,17 +20,13 @@ import java.util.stream.IntStream;
  * @param journal the topic of the journal that the plugin names
  * @param writePluginId the ID of the journal plugin whose event adapters apply to events that are
  *     read through this plugin
- * @param skipsMigrated whether readers omit the events that a journal migration has copied. Only a
- *     query plugin can include them
  */
-public record JournalPluginSettings(
-    JournalTopic journal, String writePluginId, boolean skipsMigrated) {
+public record JournalPluginSettings(JournalTopic journal, String writePluginId) {
   static final String DEFAULT_PLUGIN = "tidemark.entities.journal";
   static final String JOURNAL_NAME = "journal-name";
   static final String WRITE_PLUGIN = "write-plugin";
 
   private static final String DEFAULT_JOURNAL = "default";
-  private static final String SKIP_MIGRATED = "skip-migrated-events";
   private static final List<String> VALID_PARTITION_COUNTS =
       IntStream.rangeClosed(1, JournalTopic.MAX_PARTITIONS)
           .filter(count -> JournalTopic.MAX_PARTITIONS % count == 0)
@@ -66,11 +62,7 @@ public record JournalPluginSettings(
         new JournalTopic(
             topicOf(reader, pluginId + "." + JOURNAL_NAME),
             Integer.parseInt(reader.getOneOf(partitionsPath, VALID_PARTITION_COUNTS)));
-    String skipMigratedPath = pluginId + "." + SKIP_MIGRATED;
-    return new JournalPluginSettings(
-        journal,
-        writePluginOf(config, pluginId),
-        !config.hasPath(skipMigratedPath) || reader.isOn(skipMigratedPath));
+    return new JournalPluginSettings(journal, writePluginOf(config, pluginId));
   }
 
   /**

@@ -88,8 +88,8 @@ public final class RecoveryPermitsMailbox
   }
 
   /**
-   * Returns the actor's current recovery. An actor without a permit, such as a journal migration's
-   * reader, gets an attempt that never ends.
+   * Returns the actor's current recovery. An actor without a permit gets an attempt that never
+   * ends.
    */
   static RecoveryAttempt recoveryOf(ClassicActorSystemProvider system, ActorRef actor) {
     return ID.get(system).activeRecoveries().getOrDefault(actor, new RecoveryAttempt(actor, null));

@@ -65,7 +65,7 @@ public final class FromSnapshotsQuery<S, E> {
    * stored offsets stay valid. Wait for the result before calling this method again.
    */
   public CompletionStage<List<Function<Offset, EventEnvelope<E>>>> convert(ScanResult scanResult) {
-    ScannedRecord record = scanResult.requireRecord();
+    ScannedRecord record = scanResult.record();
     StreamId eventStreamId = StreamId.Kind.EVENTS.of(record.id().persistenceId());
     ByteBuffer key = UTF_8.encode(eventStreamId.key());
     if (record.isPurge()) {
@@ -93,7 +93,7 @@ public final class FromSnapshotsQuery<S, E> {
    */
   private static boolean needsSnapshotLookup(
       ScanResult scanResult, StreamId eventStreamId, StreamHead seenEntry) {
-    ScannedRecord record = scanResult.requireRecord();
+    ScannedRecord record = scanResult.record();
     if (seenEntry == StreamHead.NONE) {
       return record.offset() < scanResult.endOffset();
     }
@@ -125,7 +125,7 @@ public final class FromSnapshotsQuery<S, E> {
               if (snapshot.isEmpty() || seenEntry != StreamHead.NONE) {
                 return CompletableFuture.completedFuture(snapshot);
               }
-              ScannedRecord record = scanResult.requireRecord();
+              ScannedRecord record = scanResult.record();
               CompletionStage<Boolean> emitDecision;
               if (record.id().equals(eventStreamId)
                   && record.link().sequenceNr() >= snapshotSequenceNr) {
@@ -148,7 +148,7 @@ public final class FromSnapshotsQuery<S, E> {
    */
   private boolean emitNowOrDefer(
       ScanResult scanResult, ByteBuffer key, long snapshotSequenceNr, StreamHead eventsHead) {
-    boolean isEvent = scanResult.requireRecord().id().kind() == StreamId.Kind.EVENTS;
+    boolean isEvent = scanResult.record().id().kind() == StreamId.Kind.EVENTS;
     if (eventsHead.sequenceNr() < snapshotSequenceNr
         || (isEvent && eventsHead.offset() >= scanResult.endOffset())) {
       return true;
@@ -167,7 +167,7 @@ public final class FromSnapshotsQuery<S, E> {
    */
   private static CompletionStage<Boolean> isFirstRecordToReach(
       JournalStores.Started started, ScanResult scanResult, long snapshotSequenceNr) {
-    long previousOffset = scanResult.requireRecord().link().previousOffset();
+    long previousOffset = scanResult.record().link().previousOffset();
     if (previousOffset < 0) {
       return CompletableFuture.completedFuture(true);
     }
@@ -188,8 +188,7 @@ public final class FromSnapshotsQuery<S, E> {
                 throw new JournalException(
                     result.error(),
                     "Entity %s: its record at offset %s cannot be read. Check the cluster with bin/tidemark status"
-                        .formatted(
-                            scanResult.requireRecord().id().persistenceId(), previousOffset));
+                        .formatted(scanResult.record().id().persistenceId(), previousOffset));
               }
               return result.page().records().isEmpty();
             });

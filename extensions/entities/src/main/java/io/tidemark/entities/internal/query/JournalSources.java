@@ -69,28 +69,18 @@ public final class JournalSources {
   public <T> Source<T, NotUsed> failOnPurge(
       StreamId id, Function<LogPosition, Source<T, NotUsed>> query) {
     SharedJournalReader reader = SharedJournalReader.of(stores);
-    Source<T, NotUsed> source =
-        lazySource(
-            it ->
-                reader
-                    .scan(
-                        stores.journal().partitionOf(id),
-                        ScanRequest.positionCheck(LogPosition.START))
-                    .thenApply(
-                        page -> query.apply(page.end()).via(newPurgeFailureStage(id, page.end()))));
-    return Source.<T, NotUsed>fromMaterializer(
-            (materializer, attributes) -> {
-              attributes
-                  .getAttribute(QueryObserver.class)
-                  .ifPresent(QueryObserver::noteEntityQuery);
-              return source;
-            })
-        .mapMaterializedValue(started -> NotUsed.getInstance());
+    return lazySource(
+        it ->
+            reader
+                .scan(
+                    stores.journal().partitionOf(id), ScanRequest.positionCheck(LogPosition.START))
+                .thenApply(
+                    page -> query.apply(page.end()).via(newPurgeFailureStage(id, page.end()))));
   }
 
   private <T> PurgeFilterStage<T> newPurgeFailureStage(StreamId id, LogPosition logEnd) {
     SharedJournalReader.PurgeCheck check =
-        SharedJournalReader.of(stores).newPurgeCheck(id, logEnd.offset(), /* reader= */ null);
+        SharedJournalReader.of(stores).newPurgeCheck(id, logEnd.offset());
     return new PurgeFilterStage<>(
         element ->
             check
@@ -217,10 +207,10 @@ public final class JournalSources {
       LogPosition logEnd, StreamId id, StreamHead head) {
     Function<ScanResult, CompletionStage<ScannedRecord>> unlessPurged =
         scanResult -> {
-          if (scanResult.requireRecord().isPurge()) {
+          if (scanResult.record().isPurge()) {
             throw purgedException(id);
           }
-          return CompletableFuture.completedFuture(scanResult.requireRecord());
+          return CompletableFuture.completedFuture(scanResult.record());
         };
     return SharedJournalReader.of(stores)
         .read(

@@ -24,10 +24,6 @@ import java.util.concurrent.CompletionStage;
  * query waits until it reaches the record, because a revision that it emitted at an earlier offset
  * would be repeated after a restart from that offset. It then emits the revision even if that has
  * been superseded in turn, or a state that changes constantly would never be emitted.
- *
- * <p>A projection resumes a current query from its offset, so it would receive a revision that was
- * loaded ahead twice. It therefore receives the superseded revisions, and the latest in its next
- * run.
  */
 public final class LatestRevisionLoader {
   /** A revision that was loaded ahead of the scan, and an upper bound for its log offset. */
@@ -36,23 +32,20 @@ public final class LatestRevisionLoader {
   private final JournalStores stores;
   private final SharedJournalReader reader;
   private final boolean isLive;
-  private final boolean emitsSuperseded;
   private final Map<StreamId, LoadedRevision> loadedAhead = new HashMap<>();
 
-  public LatestRevisionLoader(JournalStores stores, QueryMode mode, boolean feedsProjection) {
+  public LatestRevisionLoader(JournalStores stores, QueryMode mode) {
     this.isLive = mode != QueryMode.CURRENT;
-    this.emitsSuperseded = feedsProjection && !isLive;
     this.stores = stores;
     this.reader = SharedJournalReader.of(stores);
   }
 
   /** Returns the state to emit for a record, if any. Wait for the result before the next call. */
   public CompletionStage<Optional<JournalRecord.State>> stateToEmit(ScanResult scanResult) {
-    ScannedRecord record = scanResult.requireRecord();
+    ScannedRecord record = scanResult.record();
     long revision = record.link().sequenceNr();
     LoadedRevision loaded = loadedAhead.remove(record.id());
-    boolean isAwaited =
-        emitsSuperseded || (isLive && loaded != null && revision >= loaded.revision());
+    boolean isAwaited = isLive && loaded != null && revision >= loaded.revision();
     if (loaded != null
         && !isAwaited
         && !record.isPurge()
@@ -83,8 +76,8 @@ public final class LatestRevisionLoader {
    * that revision.
    */
   private CompletionStage<Optional<JournalRecord.State>> loadLatestRevision(ScanResult scanResult) {
-    StreamId id = scanResult.requireRecord().id();
-    long scannedRevision = scanResult.requireRecord().link().sequenceNr();
+    StreamId id = scanResult.record().id();
+    long scannedRevision = scanResult.record().link().sequenceNr();
     return stores
         .call(started -> started.states().get(id.persistenceId()))
         .thenCompose(
@@ -99,9 +92,7 @@ public final class LatestRevisionLoader {
                                   loadedAhead.put(
                                       id, new LoadedRevision(latest.revision(), head.offset())));
                           // The superseding write may be uncommitted, and may never succeed.
-                          return state.filter(
-                              it ->
-                                  !(isLive || emitsSuperseded) || it.revision() == scannedRevision);
+                          return state.filter(it -> !isLive || it.revision() == scannedRevision);
                         }));
   }
 }

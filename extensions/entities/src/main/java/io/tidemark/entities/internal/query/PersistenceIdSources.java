@@ -22,7 +22,6 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
@@ -56,13 +55,12 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
   /**
    * Emits up to {@code limit} IDs after the given one, in the order of {@link String#compareTo}.
    */
-  public Source<String, NotUsed> pageOfIds(
-      Optional<String> afterId, long limit, Predicate<StreamId> isListed) {
+  public Source<String, NotUsed> pageOfIds(Optional<String> afterId, long limit) {
     return Source.lazySingle(TreeSet<String>::new)
         .flatMapConcat(
             empty ->
                 scanWithoutPayloads(QueryMode.CURRENT)
-                    .filter(it -> it.link().sequenceNr() > 0 && isListed.test(it.id()))
+                    .filter(it -> it.link().sequenceNr() > 0)
                     .map(it -> it.id().persistenceId())
                     .filter(id -> afterId.isEmpty() || id.compareTo(afterId.get()) > 0)
                     .fold(
@@ -85,8 +83,6 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
             ScanFilter.of(IndexKey.all(kind)).withoutValues(),
             startPositions,
             mode,
-            () ->
-                scanResult ->
-                    CompletableFuture.completedFuture(List.of(scanResult.requireRecord())));
+            () -> scanResult -> CompletableFuture.completedFuture(List.of(scanResult.record())));
   }
 }

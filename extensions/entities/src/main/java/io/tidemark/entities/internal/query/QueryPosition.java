@@ -16,9 +16,7 @@ import java.util.TreeMap;
  * The immutable contents of a {@code JournalOffset}, the Akka query offset of the replicated
  * journal: how far a query such as {@code eventsByTag} has read each partition.
  *
- * <p>Applications treat offsets as opaque, but the offset store of projections keeps the position
- * in each partition separately. This class gives it that access without making the format part of
- * the API.
+ * <p>Applications treat offsets as opaque, so this class keeps their format out of the API.
  */
 public final class QueryPosition {
   /**
@@ -122,15 +120,6 @@ public final class QueryPosition {
     QueryStartPosition[] moved = startPositions.clone();
     moved[partition - firstPartition] = new QueryStartPosition(nextPosition, emittedElements);
     return new QueryPosition(slices, firstPartition, moved);
-  }
-
-  /** Returns whether the query has passed the whole record at an offset of a partition. */
-  public boolean isAfter(int partition, long offset) {
-    if (!coversPartition(partition)) {
-      return false;
-    }
-    QueryStartPosition start = startPositions[partition - firstPartition];
-    return start.position().offset() > offset + (start.emittedElements() > 0 ? 1 : 0);
   }
 
   /**

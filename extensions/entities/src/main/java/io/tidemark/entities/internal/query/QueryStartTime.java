@@ -22,10 +22,10 @@ import java.util.function.Function;
 /**
  * Finds where a query that starts at a point in time begins in each partition of the journal.
  *
- * <p>Timestamps come from the clocks of the writing nodes, or from the source of a journal
- * migration, so they need not increase along a partition. Dropping every older event could
- * therefore leave a gap in an entity's history. Instead, a partition starts at its first matching
- * record that is not older than the given time, and everything after that record is emitted.
+ * <p>Timestamps come from the clocks of the writing nodes, so they need not increase along a
+ * partition. Dropping every older event could therefore leave a gap in an entity's history.
+ * Instead, a partition starts at its first matching record that is not older than the given time,
+ * and everything after that record is emitted.
  *
  * <p>Invariant: no record with a timestamp at or after the given time is skipped.
  */
@@ -53,7 +53,7 @@ public final class QueryStartTime {
             QueryMode.CURRENT,
             () ->
                 scanResult ->
-                    isBeforeStart(scanResult.requireRecord())
+                    isBeforeStart(scanResult.record())
                         .thenApply(older -> Pair.create(scanResult, older)))
         .takeWhile(Pair::second)
         .map(Pair::first);
@@ -68,10 +68,10 @@ public final class QueryStartTime {
     return scanResult -> {
       // A superseded durable state stands for a revision that was written during the query.
       if (startedPartitions.contains(scanResult.partition())
-          || scanResult.requireRecord().status() == ScannedRecord.Status.REPLACED) {
+          || scanResult.record().status() == ScannedRecord.Status.REPLACED) {
         return CompletableFuture.completedFuture(true);
       }
-      return isBeforeStart(scanResult.requireRecord())
+      return isBeforeStart(scanResult.record())
           .thenApply(
               older -> {
                 if (!older) {

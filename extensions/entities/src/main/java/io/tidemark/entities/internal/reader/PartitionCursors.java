@@ -53,12 +53,9 @@ final class PartitionCursors {
     this.tailReader = new PartitionTailReader(partition, port, buffers);
   }
 
-  /** Returns the cursor's next record or progress report, or null if none is available yet. */
+  /** Returns the cursor's next record, or null if none is available yet. */
   @Nullable ScanResult poll(QueryCursor cursor) {
     if (cursor.isBufferEmpty()) {
-      if (cursor.hasUnreportedProgress()) {
-        return cursor.reportProgress();
-      }
       return null;
     }
     // Renew the lease here, because a renewal in PurgeFilterStage would delay the query's other

@@ -44,7 +44,6 @@ final class PartitionTailReader {
   private final ScanPort port;
   private final QueryBufferBudget buffers;
   private final Set<QueryCursor> attached = new LinkedHashSet<>();
-  private final Set<QueryCursor> cursorsWantingProgress = new LinkedHashSet<>();
   private final Map<IndexKey, Set<QueryCursor>> byIndexKey = new HashMap<>();
 
   /** The next position to read, or null while the reader is not running. */
@@ -77,9 +76,6 @@ final class PartitionTailReader {
         .terms()
         .forEach(
             it -> byIndexKey.computeIfAbsent(it, indexKey -> new LinkedHashSet<>()).add(cursor));
-    if (cursor.mode == QueryMode.LIVE_WITH_PROGRESS) {
-      cursorsWantingProgress.add(cursor);
-    }
     if (position == null) {
       position = cursor.readPosition();
       readNextPage();
@@ -93,7 +89,6 @@ final class PartitionTailReader {
   void detach(QueryCursor cursor) {
     if (attached.remove(cursor)) {
       cursor.advanceTo(runningPosition());
-      cursorsWantingProgress.remove(cursor);
       for (IndexKey indexKey : cursor.filter.terms()) {
         byIndexKey.computeIfPresent(
             indexKey,
@@ -145,16 +140,6 @@ final class PartitionTailReader {
 
   /** Passes a page's records to the cursors that they match, and continues reading. */
   private void distributePage(ScanPage page) {
-    if (page.lastPurge() >= runningPosition().offset()) {
-      // The page omits purged events that a registered reader must still receive. Only the
-      // reader's own request returns them, or tells the reader that it was retired.
-      for (QueryCursor cursor : List.copyOf(attached)) {
-        if (cursor.filter.reader() != null) {
-          detach(cursor);
-          cursor.wake.run();
-        }
-      }
-    }
     groupByCursor(page).forEach((cursor, records) -> deliver(cursor, records, page));
     position = page.next();
     buffers.evictToLimit();
@@ -165,13 +150,9 @@ final class PartitionTailReader {
     }
   }
 
-  /**
-   * Returns the page's matching records for each attached cursor. A cursor without any is included
-   * only if it wants progress notices.
-   */
+  /** Returns the page's matching records for each attached cursor that has any. */
   private Map<QueryCursor, List<ScannedRecord>> groupByCursor(ScanPage page) {
     Map<QueryCursor, List<ScannedRecord>> receivers = new LinkedHashMap<>();
-    cursorsWantingProgress.forEach(it -> receivers.put(it, new ArrayList<>()));
     for (ScannedRecord record : page.entries()) {
       for (IndexKey indexKey : record.indexKeys()) {
         for (QueryCursor cursor : byIndexKey.getOrDefault(indexKey, Set.of())) {

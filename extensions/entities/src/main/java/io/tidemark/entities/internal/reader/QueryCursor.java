@@ -28,9 +28,6 @@ final class QueryCursor {
   private LogPosition consumedPosition;
   private LogPosition readPosition;
 
-  /** The offset after the last record or progress notice that the query has taken. */
-  private long reportedOffset;
-
   /** The partition's end offset when the query started, or -1 until it is known. */
   private long endOffset = -1;
 
@@ -62,7 +59,6 @@ final class QueryCursor {
     this.partition = partition;
     this.consumedPosition = start.position();
     this.readPosition = start.position();
-    this.reportedOffset = start.position().offset();
     this.mustRereadLastRecord = start.emittedElements() > 0;
     this.filter = filter;
     this.mode = mode;
@@ -146,34 +142,15 @@ final class QueryCursor {
     return purgeOffset >= purgeCheckedOffset;
   }
 
-  /**
-   * Returns whether the query wants progress notices, and the cursor has advanced since the query's
-   * last result.
-   */
-  boolean hasUnreportedProgress() {
-    return mode == QueryMode.LIVE_WITH_PROGRESS && readPosition.offset() > reportedOffset;
-  }
-
-  /**
-   * Returns a notice that the query has reached the read position without another matching record.
-   */
-  ScanResult reportProgress() {
-    return report(null, readPosition);
-  }
-
   /** Returns the query's result for the record that has just been removed from the buffer. */
   ScanResult reportRecord(ScannedRecord record) {
-    return report(record, consumedPosition);
-  }
 
-  private ScanResult report(@Nullable ScannedRecord record, LogPosition nextPosition) {
-    reportedOffset = nextPosition.offset();
     return new ScanResult(
         partition,
         record,
-        nextPosition,
+        consumedPosition,
         endOffset,
-        Math.max(purgeCheckedOffset, nextPosition.offset()));
+        Math.max(purgeCheckedOffset, consumedPosition.offset()));
   }
 
   /**

@@ -8,11 +8,5 @@ public enum QueryMode {
   /** Completes after the records that were committed when the query started. */
   CURRENT,
   /** Keeps waiting for new records, and never completes. */
-  LIVE,
-
-  /**
-   * Like {@link #LIVE}, but also reports progress past records that do not match, so that a stored
-   * offset can advance.
-   */
-  LIVE_WITH_PROGRESS
+  LIVE
 }

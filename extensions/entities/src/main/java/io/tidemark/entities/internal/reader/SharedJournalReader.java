@@ -16,7 +16,6 @@ import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.OperationKind;
-import io.tidemark.internal.readers.ReaderId;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -27,12 +26,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * The entry point through which all persistence queries, projections and outboxes on a node scan a
- * replicated journal. There is one thread-safe instance for each journal, so that they share their
- * reads of new records and one memory limit.
+ * The entry point through which all persistence queries on a node scan a replicated journal. There
+ * is one thread-safe instance for each journal, so that they share their reads of new records and
+ * one memory limit.
  *
  * <p>{@link QueryFeedCore} decides what to read. This class performs the I/O for it, exposes the
  * results as Akka Streams sources, and filters out the data of entities that were purged
@@ -86,7 +84,7 @@ public final class SharedJournalReader {
 
   /**
    * Reads the partitions in parallel, and converts each record into any number of elements. No
-   * element is emitted after a purge has hidden it from the filter's reader.
+   * element is emitted after a purge has erased its entity.
    */
   public <T> Source<T, NotUsed> readElements(
       ScanFilter filter,
@@ -101,10 +99,7 @@ public final class SharedJournalReader {
               Function<ScanResult, CompletionStage<List<T>>> convert = converterFactory.get();
               return scanResult -> {
                 PurgeCheck check =
-                    newPurgeCheck(
-                        scanResult.requireRecord().id(),
-                        scanResult.purgeCheckedOffset(),
-                        filter.reader());
+                    newPurgeCheck(scanResult.record().id(), scanResult.purgeCheckedOffset());
                 return convert
                     .apply(scanResult)
                     .thenApply(
@@ -160,18 +155,6 @@ public final class SharedJournalReader {
   }
 
   /**
-   * Returns the events in a record. With {@code skipsMigrated}, a record that a journal migration
-   * has copied yields none.
-   */
-  public CompletionStage<List<StoredEvent>> loadEvents(
-      ScannedRecord record, boolean skipsMigrated) {
-    if (skipsMigrated && record.isMigrated()) {
-      return CompletableFuture.completedFuture(List.of());
-    }
-    return loadEvents(record);
-  }
-
-  /**
    * Waits until every node's current {@link PurgeLease} has expired. After that, no query emits
    * data that was purged before this call.
    */
@@ -182,13 +165,9 @@ public final class SharedJournalReader {
             Done.getInstance(), PurgeLease.PURGE_WAIT.toMillis(), TimeUnit.MILLISECONDS);
   }
 
-  /**
-   * Creates a repeatable check of whether the entity has been purged at or above a log offset.
-   *
-   * @param reader the registered reader, for which only a purge that drops its unread events counts
-   */
-  public PurgeCheck newPurgeCheck(StreamId id, long fromOffset, @Nullable ReaderId reader) {
-    return new PurgeCheck(id, fromOffset, reader);
+  /** Creates a repeatable check of whether the entity has been purged at or above a log offset. */
+  public PurgeCheck newPurgeCheck(StreamId id, long fromOffset) {
+    return new PurgeCheck(id, fromOffset);
   }
 
   /**
@@ -197,12 +176,10 @@ public final class SharedJournalReader {
    */
   public final class PurgeCheck {
     private final StreamId id;
-    private final @Nullable ReaderId reader;
     private volatile long fromOffset;
     private volatile boolean isPurged;
 
-    private PurgeCheck(StreamId id, long fromOffset, @Nullable ReaderId reader) {
-      this.reader = reader;
+    private PurgeCheck(StreamId id, long fromOffset) {
       this.id = id;
       this.fromOffset = fromOffset;
     }
@@ -219,7 +196,7 @@ public final class SharedJournalReader {
           return CompletableFuture.completedFuture(isPurged);
         }
       }
-      return scan(partition, ScanRequest.lastPurgeOf(id, reader))
+      return scan(partition, ScanRequest.lastPurgeOf(id))
           .thenApply(
               page -> {
                 isPurged = page.entries().stream().anyMatch(it -> it.offset() >= fromOffset);

@@ -1,6 +1,6 @@
 /**
- * Scans the replicated journal for all persistence queries, projections and outboxes of a node, in
- * a way that keeps many concurrent queries cheap.
+ * Scans the replicated journal for all persistence queries of a node, in a way that keeps many
+ * concurrent queries cheap.
  *
  * <p>A query has a {@code QueryCursor} in each partition that it reads. {@code PartitionCursors}
  * fetches records for cursors that are behind, while cursors that have caught up share one {@code

@@ -21,7 +21,6 @@ import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -84,7 +83,7 @@ final class ModelPartition implements ScanPort {
         (ReplicatedStateContext)
             java.lang.reflect.Proxy.newProxyInstance(
                 getClass().getClassLoader(), new Class<?>[] {ReplicatedStateContext.class}, calls);
-    state = new JournalState(host, id.topicId(), ReaderRegistry.DEFAULT_MAX_WAIT);
+    state = new JournalState(host, id.topicId());
   }
 
   void restartFromCheckpoint() {

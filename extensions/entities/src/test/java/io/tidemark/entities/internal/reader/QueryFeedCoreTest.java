@@ -61,7 +61,7 @@ class QueryFeedCoreTest {
         ScanResult found = feed.poll();
         waits = found == null;
         position = waits ? position : found.nextPosition();
-        if (!waits && found.record() != null) {
+        if (!waits) {
           offsets.add(found.record().offset());
           demand--;
         }
@@ -130,10 +130,7 @@ class QueryFeedCoreTest {
     log.failureRate = 0.05;
     for (int i = 0; i < 10_000; i++) {
       if (i % 500 == 0) {
-        queries.add(
-            byTag(
-                "t" + queries.size() % 4,
-                random.nextBoolean() ? QueryMode.LIVE : QueryMode.LIVE_WITH_PROGRESS));
+        queries.add(byTag("t" + queries.size() % 4, QueryMode.LIVE));
         log.epoch++;
       }
       int tag = random.nextInt(1 + random.nextInt(4));

@@ -4,7 +4,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.SessionResponse;
-import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.standby.ReleaseCheckStatus;
@@ -37,7 +36,6 @@ import io.tidemark.machines.internal.core.timers.FormerLeaderAttempts;
 import io.tidemark.machines.internal.core.timers.TimerCrashGuard;
 import io.tidemark.machines.internal.core.timers.TimerIndexEntry;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -63,7 +61,6 @@ public final class MachineHost<S> implements ReplicatedState {
   private final MachineLogic<S> logic;
   private final ReplicatedStateContext context;
   private final MachineStore<S> store;
-  private final MachineOutboxCompactionLimits outboxLimits;
 
   /** The executor of the current leader epoch, or null unless this replica is the leader. */
   private @Nullable CommandExecutor<S> executor;
@@ -81,27 +78,23 @@ public final class MachineHost<S> implements ReplicatedState {
         logic,
         context,
         salt,
-        new ExternalCallAttempts(logic, TimerCrashGuard.NONE, context::nowNanos),
-        ReaderRegistry.DEFAULT_MAX_WAIT);
+        new ExternalCallAttempts(logic, TimerCrashGuard.NONE, context::nowNanos));
   }
 
   public MachineHost(
       MachineLogic<S> logic,
       ReplicatedStateContext context,
       UUID salt,
-      ExternalCallAttempts attempts,
-      Duration maxReaderWait) {
+      ExternalCallAttempts attempts) {
     this.parts = new MachineHostComponents<>(logic, context, salt, attempts);
     this.logic = logic;
     this.context = context;
     this.store = parts.store;
-    this.outboxLimits = new MachineOutboxCompactionLimits(context, maxReaderWait);
   }
 
   @Override
   @SuppressWarnings("unchecked")
   public void apply(Record record, @Nullable Object attachment) {
-    outboxLimits.apply(record);
     if (MachineWriter.SUPERSEDED.equals(attachment)) {
       return;
     }
@@ -134,7 +127,7 @@ public final class MachineHost<S> implements ReplicatedState {
       parts.keys.apply(record);
     } else if (kind == MonotonicClusterTime.KIND) {
       parts.clusterTime.apply(record);
-    } else if (kind != OutboxCalls.RECORD_KIND) {
+    } else {
       throw NewerFormatException.unknownKind("record of a state machine", kind);
     }
   }
@@ -159,7 +152,6 @@ public final class MachineHost<S> implements ReplicatedState {
             Optional.ofNullable(newExecutor.findLatestOrLoad(machineId))
                 .ifPresent(newExecutor.writer::snapshotForRepair));
     parts.lists.becomeLeader(log, newExecutor::findLatestOrLoad);
-    outboxLimits.becomeLeader(log);
   }
 
   @Override
@@ -175,7 +167,6 @@ public final class MachineHost<S> implements ReplicatedState {
     parts.clusterTime.setLeading(false);
     parts.keys.stepDown();
     parts.lists.stepDown();
-    outboxLimits.stepDown();
   }
 
   /**
@@ -200,9 +191,7 @@ public final class MachineHost<S> implements ReplicatedState {
   public @Nullable ByteBuffer handleCommand(ByteBuffer bytes) {
     try {
       MachineCall request = decodeRequest(bytes);
-      if (request.operation() == MachineOperation.OUTBOX) {
-        return outboxLimits.handleRequest(request);
-      } else if (request.operation() == MachineOperation.DISCARD_MESSAGES) {
+      if (request.operation() == MachineOperation.DISCARD_MESSAGES) {
         return requireExecutor().discardMessagesTo(request.key());
       } else if (request.operation() == MachineOperation.OPERATOR_COMMAND) {
         Payload json = request.message();
@@ -352,7 +341,6 @@ public final class MachineHost<S> implements ReplicatedState {
     parts.problems.handleTimePassed();
     parts.handoff.handleTimePassed();
     parts.lists.handleTimePassed();
-    outboxLimits.handleTimePassed();
     if (executor != null) {
       executor.handleTimePassed();
     }
@@ -362,21 +350,6 @@ public final class MachineHost<S> implements ReplicatedState {
   public boolean hasWorkDueSoon() {
     return executor != null
         && (executor.scheduler.hasWorkDueSoon() || executor.sender.hasWorkDueSoon());
-  }
-
-  @Override
-  public void recordLeaderEpoch(int leaderEpoch, long offset) {
-    outboxLimits.recordLeaderEpoch(leaderEpoch, offset);
-  }
-
-  @Override
-  public long compactionLimit(long appliedOffset) {
-    return outboxLimits.readers.compactionLimit(appliedOffset);
-  }
-
-  @Override
-  public Map<String, Double> readerWaitRatios() {
-    return outboxLimits.readers.waitRatios();
   }
 
   /**
@@ -468,7 +441,6 @@ public final class MachineHost<S> implements ReplicatedState {
     parts.acceptedIds.writeCheckpoint(out);
     parts.keys.writeCheckpoint(out);
     parts.lists.writeCheckpoint(out);
-    outboxLimits.writeCheckpoint(out);
   }
 
   @Override
@@ -481,7 +453,6 @@ public final class MachineHost<S> implements ReplicatedState {
     parts.acceptedIds.readCheckpoint(in);
     parts.keys.readCheckpoint(in);
     parts.lists.readCheckpoint(in);
-    outboxLimits.readCheckpoint(in);
   }
 
   @Override

@@ -212,7 +212,7 @@ public final class HostedPartition<S> {
 
   /** Returns the records that are left. */
   Collection<Record> compact() {
-    Collection<Record> old = log.headMap(host.compactionLimit(applied)).values();
+    Collection<Record> old = log.headMap(applied).values();
     Map<ByteBuffer, Long> kept =
         old.stream()
             .collect(Collectors.toMap(Record::key, KeepFromHeader::keepFromOffset, Math::max));

@@ -25,7 +25,6 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.BackupTask;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.text.EscapingLogger;
@@ -285,9 +284,6 @@ public final class DashboardRoutes {
       case "PUT command" -> MachineRoutes.sendCommand(apiRequest);
       case "DELETE type" -> MachineRoutes.removeType(apiRequest);
       case "DELETE lock" -> MachineRoutes.releaseLock(apiRequest, system);
-      case "PUT skip" -> ReaderRoutes.skipEvent(apiRequest);
-      case "PUT reader" -> ReaderRoutes.setStatus(apiRequest, Registration.Status.ACTIVE);
-      case "DELETE reader" -> ReaderRoutes.setStatus(apiRequest, Registration.Status.RETIRED);
       case "PUT level" -> RepairRoutes.raiseFeatureLevel(apiRequest);
       case "PUT pause" ->
           RepairRoutes.send(apiRequest, ControllerRequest.AlterSettings.pauseMoves(true));

@@ -65,7 +65,6 @@ public final class ClusterMonitor implements Extension {
   private final ReplicaProbe replicaProbe;
   private final Executor executor;
   private final UnreadRecordsProbe unreadRecordsProbe;
-  private final ProjectionLagProbe projectionLagProbe;
   private final SingleFlight<Snapshot> snapshot;
   private final GroupLagTracker lagTracker;
   private final List<Consumer<Snapshot>> listeners = new CopyOnWriteArrayList<>();
@@ -92,7 +91,6 @@ public final class ClusterMonitor implements Extension {
     this.replicaProbe = new ReplicaProbe(system, node);
     this.executor = NodeReportServer.executorOf(system);
     this.unreadRecordsProbe = new UnreadRecordsProbe(node);
-    this.projectionLagProbe = new ProjectionLagProbe(node);
     this.lagTracker = new GroupLagTracker(stalledAfterMs, unreadRecordsProbe::lookUp);
     NodeReportCollector collector = new NodeReportCollector(system);
     node.addObserver(collector);
@@ -212,10 +210,7 @@ public final class ClusterMonitor implements Extension {
     List<GroupLag> stalled = groups.stream().filter(it -> it.stalledMs() > 0).toList();
     Snapshot result =
         new Snapshot(
-            view,
-            groups,
-            ClusterStatusReport.of(
-                view, stalled, history, recentFailovers(), projectionLagProbe.summaries(view)));
+            view, groups, ClusterStatusReport.of(view, stalled, history, recentFailovers()));
     listeners.forEach(it -> it.accept(result));
     return result;
   }

@@ -30,7 +30,6 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
-import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.nio.ByteBuffer;
@@ -65,8 +64,8 @@ public final class NodeJournal implements JournalPartitions {
   private static final int PAGE_RESERVATION_BYTES = 256 << 10;
 
   /**
-   * The default settings of a journal's topic. They give unregistered queries a day to read a
-   * deleted event, and make erased data due for compaction after a week.
+   * The default settings of a journal's topic. They give queries a day to read a deleted event, and
+   * make erased data due for compaction after a week.
    */
   private static final Map<String, String> TOPIC_DEFAULTS =
       Map.of(
@@ -157,8 +156,6 @@ public final class NodeJournal implements JournalPartitions {
    * does not exist.
    */
   void startHosting() {
-    Duration maxReaderWait =
-        system.settings().config().getDuration(ReaderRegistry.MAX_WAIT_SETTING);
     standbys.host(
         new TopicDeclaration(
             journal.topic(),
@@ -166,7 +163,7 @@ public final class NodeJournal implements JournalPartitions {
             TOPIC_DEFAULTS,
             DeclaredRetention.NONE),
         "tidemark.dispatcher",
-        host -> new JournalState(host, UUID.randomUUID(), maxReaderWait));
+        host -> new JournalState(host, UUID.randomUUID()));
   }
 
   /** Returns the journal's partitions, or an empty list while its topic does not exist. */
@@ -299,7 +296,7 @@ public final class NodeJournal implements JournalPartitions {
   }
 
   private String describePartitionCountMismatch() {
-    return "the journal's settings have partitions = %s, but its topic %s has %s. That number cannot change: correct the setting, or migrate to a second journal"
+    return "the journal's settings have partitions = %s, but its topic %s has %s. That number is final once the topic exists, so correct the setting"
         .formatted(journal.partitions(), journal.topic(), partitions().size());
   }
 

@@ -2,17 +2,11 @@ package io.tidemark.cluster.internal.hosting;
 
 import com.typesafe.config.Config;
 import io.tidemark.internal.coordinator.group.GroupSettings;
-import io.tidemark.internal.entityjournal.projection.ProjectionStore;
-import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.settings.SettingsCheck;
 import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
 
-/**
- * The settings of a node's {@link Services}, such as the retention of consumer groups' offsets.
- * Reading them also validates the settings for outboxes and projections, so that a wrong value
- * fails the node's start.
- */
+/** The settings of a node's {@link Services}, such as the retention of consumer groups' offsets. */
 record ServicesSettings(GroupSettings groups) {
   /** Reports a wrong setting before the node has started anything. */
   static final class Check implements SettingsCheck {
@@ -29,9 +23,6 @@ record ServicesSettings(GroupSettings groups) {
    */
   static ServicesSettings from(Config config) {
     SettingsReader reader = new SettingsReader(config);
-    reader.getMillis(
-        ReaderRegistry.MAX_WAIT_SETTING, Duration.ofSeconds(1), Duration.ofDays(36_500));
-    reader.getStringList(ProjectionStore.RESIZED_SETTING, "a list of names of projections");
     long offsetsRetentionMs =
         reader.getMillis(
             "tidemark.groups.offsets-retention", Duration.ofMinutes(1), Duration.ofDays(36_500));

@@ -5,10 +5,8 @@ import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.coordinator.group.record.GroupRecord.OffsetsDeleted;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.ConsumerProtocol;
 import io.tidemark.internal.protocol.group.GroupRequest.DeleteOffsets;
-import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.protocol.group.GroupResponse.DescribedConsumer;
 import io.tidemark.internal.protocol.group.GroupResponse.Done;
@@ -61,10 +59,7 @@ final class GroupAdministration {
         group.consumerEpoch());
   }
 
-  /**
-   * Deletes a group and its offsets, unless it has members or open transactions, or stores the
-   * progress of an outbox.
-   */
+  /** Deletes a group and its offsets, unless it has members or open transactions. */
   GroupResponse delete(String groupId) {
     Group group = groups.getOrNew(groupId);
     if (!group.exists()) {
@@ -73,24 +68,8 @@ final class GroupAdministration {
     if (group.hasMembers() || !group.pendingOffsets.isEmpty()) {
       return notEmptyError(group);
     }
-    if (group.id.startsWith(GroupRequestRules.OUTBOX_PREFIX) && hasLiveOffsets(group)) {
-      return new Failed(
-          ErrorCode.INVALID_REQUEST,
-          "without group '%s', its outbox would publish events twice; use Outbox.remove"
-              .formatted(group.id));
-    }
     groups.delete(group);
     return new Done(ErrorCode.NONE);
-  }
-
-  /**
-   * Returns whether the group has offsets in existing topics. Offsets in deleted topics prevent no
-   * duplicates, and clients cannot remove them by name.
-   */
-  private boolean hasLiveOffsets(Group group) {
-    Set<UUID> topicIds =
-        group.offsets.keySet().stream().map(PartitionId::topicId).collect(Collectors.toSet());
-    return groups.topics().values().stream().anyMatch(it -> topicIds.contains(it.id()));
   }
 
   GroupResponse deleteOffsets(DeleteOffsets request) {

@@ -639,8 +639,6 @@ final class GroupRegistry {
                 wallClockMs >= 0
                     && !group.hasMembers()
                     && group.pendingOffsets.isEmpty()
-                    && (group.offsets.isEmpty()
-                        || !group.id.startsWith(GroupRequestRules.OUTBOX_PREFIX))
                     && expireIfDue(group, wallClockMs));
   }
 

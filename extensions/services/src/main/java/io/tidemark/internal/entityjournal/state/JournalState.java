@@ -14,19 +14,14 @@ import io.tidemark.internal.entityjournal.JournalCommand.Entry;
 import io.tidemark.internal.entityjournal.JournalCommand.Purge;
 import io.tidemark.internal.entityjournal.JournalCommand.Result;
 import io.tidemark.internal.entityjournal.JournalReplicaStatus;
-import io.tidemark.internal.entityjournal.MigrationJournalPartitions;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.EntityStream;
-import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
-import io.tidemark.internal.readers.ReaderId;
-import io.tidemark.internal.readers.ReaderRegistry;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -36,7 +31,6 @@ import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -57,25 +51,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class JournalState implements ReplicatedState {
   /**
-   * The key prefix of the registrations of outboxes and projections, and of the marker of a journal
-   * migration. A registration is stored in a header of a record with an empty value.
-   */
-  public static final String COMPACTION_LIMIT_PREFIX = "holds/";
-
-  private static final String REGISTRATION_HEADER = "tidemark.reader";
-  private static final String CLOSED_KEY =
-      COMPACTION_LIMIT_PREFIX + MigrationJournalPartitions.CLOSED_LIMIT_NAME;
-
-  /** Marks the tombstone of a purge that still passes the events on to earlier readers. */
-  private static final Header KEEPS_UNREAD = new Header("tidemark.keeps-unread", null);
-
-  /**
    * The key prefix of durable states. No reader needs an old revision, so compaction may remove it
    * without waiting for the minimum compaction lag (J18).
    */
   private static final String STATE_PREFIX = StreamId.Kind.STATE.prefix();
 
-  private static final String EVENTS_PREFIX = StreamId.Kind.EVENTS.prefix();
   private static final int REPLY_BYTES = 32;
 
   /**
@@ -89,10 +69,7 @@ public final class JournalState implements ReplicatedState {
   /** The leader's newest uncommitted record for each key. */
   private final Map<String, UncommittedWrite> uncommittedWrites = new HashMap<>();
 
-  private final ReaderRegistry readers;
-
   private final RecentPurges purges = new RecentPurges();
-  private final ObsoleteRevisionEstimator obsoleteRevisions = new ObsoleteRevisionEstimator();
   private final StreamIndex index;
   private final ScanExecutor scans;
   private final MemoryAccount indexMemory;
@@ -102,23 +79,24 @@ public final class JournalState implements ReplicatedState {
 
   private long rejectedWrites;
 
-  /** Whether a committed marker of a journal migration closes this partition. */
-  private boolean isClosed;
+  /**
+   * The estimated total size of the revisions of durable states that have been superseded so far.
+   * Its growth starts a compaction when one is worthwhile.
+   */
+  private long supersededRevisionBytes;
 
   /**
    * Creates an empty state.
    *
    * @param salt a secret for hashing keys, so that nobody can choose persistence IDs that collide
    *     in the index
-   * @param maxReaderWait how long compaction waits for an outbox or a projection
    */
-  public JournalState(ReplicatedStateContext context, UUID salt, Duration maxReaderWait) {
-    this.readers = new ReaderRegistry(context, maxReaderWait, this::appendRegistration);
+  public JournalState(ReplicatedStateContext context, UUID salt) {
     this.context = context;
     this.index = new StreamIndex(salt);
     this.indexMemory = context.openMemoryAccount(MemoryCategory.INDEXES);
     indexMemory.set(index.bytes());
-    this.scans = new ScanExecutor(context, index, purges, readers);
+    this.scans = new ScanExecutor(context, index, purges);
   }
 
   @Override
@@ -129,8 +107,6 @@ public final class JournalState implements ReplicatedState {
   @Override
   public void writeCheckpoint(CheckpointWriter out) {
     out.addIndex(index);
-    out.fields.writeVarlong(isClosed ? 1 : 0);
-    readers.writeCheckpoint(out.fields);
     purges.writeCheckpoint(out.fields);
     scans.writeCheckpoint(out);
   }
@@ -139,8 +115,6 @@ public final class JournalState implements ReplicatedState {
   public void readCheckpoint(CheckpointReader in) {
     in.readIndex(index);
     indexMemory.set(index.bytes());
-    isClosed = in.fields.readVarlong() != 0;
-    readers.readCheckpoint(in.fields);
     purges.readCheckpoint(in.fields);
     scans.readCheckpoint(in);
   }
@@ -150,14 +124,10 @@ public final class JournalState implements ReplicatedState {
     ByteBuffer key = record.requireKey();
     StreamLinkHeader link =
         record.value() == null ? null : StreamLinkHeader.findIn(record.headers());
-    if (startsWith(key, COMPACTION_LIMIT_PREFIX)) {
-      applyRegistrationOrMarker(record);
-    } else if (link == null) {
+    if (link == null) {
       // A tombstone means that the entity was purged.
       index.remove(key);
-      boolean dropsUnread = !record.headers().contains(KEEPS_UNREAD);
-      purges.addCommitted(UTF_8.decode(key.duplicate()).toString(), record.offset(), dropsUnread);
-      readers.applyDeletion(record.offset(), record.timestamp());
+      purges.addCommitted(UTF_8.decode(key.duplicate()).toString(), record.offset());
     } else {
       long previousSequenceNr = index.put(key, new StreamHead(link.sequenceNr(), record.offset()));
       // Only the leader sees every purge. On a follower, compaction may have removed the tombstone.
@@ -167,55 +137,15 @@ public final class JournalState implements ReplicatedState {
           previousSequenceNr,
           link.sequenceNr(),
           record.offset());
-      if (startsWith(key, EVENTS_PREFIX) && KeepFromHeader.keepFromOffset(record) > 0) {
-        readers.applyDeletion(record.offset(), record.timestamp());
-      } else if (link.previousOffset() >= 0 && startsWith(key, STATE_PREFIX)) {
-        obsoleteRevisions.add(
-            record.offset(),
-            record.requireValue().remaining() + JournalCommand.RECORD_OVERHEAD_BYTES);
+      if (link.previousOffset() >= 0 && startsWith(key, STATE_PREFIX)) {
+        supersededRevisionBytes +=
+            record.requireValue().remaining() + JournalCommand.RECORD_OVERHEAD_BYTES;
       }
     }
     scans.apply(record);
     if (attachment instanceof UncommittedWrite pending) {
       uncommittedWrites.remove(pending.key(), pending);
     }
-  }
-
-  private void applyRegistrationOrMarker(Record record) {
-    String key = UTF_8.decode(record.requireKey().duplicate()).toString();
-    Registration registration = registrationIn(record.headers());
-    if (registration != null) {
-      readers.apply(registration);
-      if (registration.status() != Registration.Status.ACTIVE) {
-        // After a purge, running queries ask the partition before they emit anything more. That
-        // is how a running reader learns that it was retired or has expired.
-        purges.addCommitted(key, record.offset(), /* dropsUnread= */ true);
-      }
-    } else if (key.equals(CLOSED_KEY)) {
-      isClosed = record.value() != null;
-    }
-  }
-
-  /** Returns the reader's registration in a record's headers, or null if they contain none. */
-  public static @Nullable Registration registrationIn(List<Header> headers) {
-    for (Header header : headers) {
-      if (header.key().equals(REGISTRATION_HEADER) && header.value() != null) {
-        return Registration.read(new FieldReader(header.value().duplicate()));
-      }
-    }
-    return null;
-  }
-
-  private void appendRegistration(Registration registration) {
-    // The hash keeps the keys of different names and selections apart, whatever they contain.
-    ReaderId id = registration.id();
-    UUID selection = UUID.nameUUIDFromBytes(id.selection().getBytes(UTF_8));
-    requireLog()
-        .append(
-            encodeKey(COMPACTION_LIMIT_PREFIX + id.name() + "/" + selection),
-            ByteBuffer.allocate(0),
-            List.of(new Header(REGISTRATION_HEADER, registration.encode())),
-            /* attachment= */ null);
   }
 
   @Override
@@ -246,7 +176,6 @@ public final class JournalState implements ReplicatedState {
         uncommittedWrites.size(),
         context.appliedOffset());
     log = leaderLog;
-    readers.becomeLeader(leaderLog);
   }
 
   @Override
@@ -254,7 +183,6 @@ public final class JournalState implements ReplicatedState {
     log = null;
     uncommittedWrites.clear();
     purges.discardUncommitted();
-    readers.stepDown();
   }
 
   @Override
@@ -281,9 +209,6 @@ public final class JournalState implements ReplicatedState {
     } else if (command instanceof Purge purge) {
       return handlePurge(purge);
     } else if (command instanceof JournalCommand.Recover recover) {
-      if (isClosedForMigration()) {
-        return encodeClosedError();
-      }
       return encodeReplyWithPosition(
           /* accepted= */ true, latestHead(recover.key(), encodeKey(recover.key())));
     } else if (command instanceof JournalCommand.WithDeadline withDeadline) {
@@ -292,13 +217,6 @@ public final class JournalState implements ReplicatedState {
         return encodeReplyWithPosition(/* accepted= */ false, StreamHead.NONE);
       }
       return dispatchCommand(withDeadline.command());
-    } else if (command instanceof JournalCommand.ForReader change) {
-      String refusal = readers.refusalOf(change.request());
-      return refusal == null
-          ? Result.ofReader(readers.handle(change.request())).encode()
-          : Result.encodeFailure(ErrorCode.INVALID_CONFIG, refusal);
-    } else if (command instanceof JournalCommand.SetClosed change) {
-      return setClosed(change.closed());
     }
     throw new IllegalArgumentException("unknown command " + command);
   }
@@ -320,23 +238,6 @@ public final class JournalState implements ReplicatedState {
   }
 
   /**
-   * Returns whether a journal migration has closed this partition to entities. Closing takes effect
-   * at once, and reopening only when it is committed.
-   */
-  private boolean isClosedForMigration() {
-    return isClosed || uncommittedWrites.containsKey(CLOSED_KEY);
-  }
-
-  /** Encodes the error that entities get while a journal migration has closed this partition. */
-  private static ByteBuffer encodeClosedError() {
-    return Result.encodeFailure(
-        ErrorCode.JOURNAL_FENCED,
-        "a journal migration into this journal has not finished, or its entities have"
-            + " moved to another one. Nothing was written. To use this journal, stop the"
-            + " application, and run the migration into it until it prints Done");
-  }
-
-  /**
    * Appends an entity's records if its highest sequence number and last offset are those that the
    * writer expects, and returns the encoded reply. A rejected append writes nothing.
    */
@@ -345,9 +246,6 @@ public final class JournalState implements ReplicatedState {
     ByteBuffer errorReply = validateAppend(append.key(), key, append.entries());
     if (errorReply != null) {
       return errorReply;
-    }
-    if (!append.allowedWhileClosed() && isClosedForMigration()) {
-      return encodeClosedError();
     }
     if (!purges.isEmpty() && isFromBeforePurge(append, StreamId.parse(key))) {
       return Result.encodeFailure(
@@ -412,9 +310,7 @@ public final class JournalState implements ReplicatedState {
    * null if the write may proceed.
    */
   private @Nullable ByteBuffer validateAppend(String keyText, ByteBuffer key, List<Entry> entries) {
-    if (keyText.isEmpty()
-        || keyText.charAt(0) == 0
-        || keyText.startsWith(COMPACTION_LIMIT_PREFIX)) {
+    if (keyText.isEmpty() || keyText.charAt(0) == 0) {
       return Result.encodeFailure(ErrorCode.INVALID_REQUEST, "this key is reserved");
     }
     long bytes = (long) REPLY_BYTES + key.remaining() + JournalCommand.RECORD_OVERHEAD_BYTES;
@@ -452,12 +348,7 @@ public final class JournalState implements ReplicatedState {
     for (StreamId.Kind kind : StreamId.Kind.values()) {
       String keyText = kind.of(persistenceId).key();
       StreamHead head = latestHead(keyText, encodeKey(keyText));
-      // Readers may still be receiving the events of an earlier purge.
-      boolean dropsPurgedEvents =
-          kind == StreamId.Kind.EVENTS
-              && purge.dropsUnread()
-              && purges.latestOffsetOf(kind.of(persistenceId)) >= 0;
-      if (head.offset() >= 0 || dropsPurgedEvents) {
+      if (head.offset() >= 0) {
         purges.addUncommitted(keyText, requireLog().nextOffset());
         List<Header> headers = List.of();
         if (kind == StreamId.Kind.STATE) {
@@ -465,20 +356,9 @@ public final class JournalState implements ReplicatedState {
               List.of(
                   ScannedRecord.purgeHeader(
                       head.sequenceNr() + 1, requireLog().timestamp(), purge.stateTag()));
-        } else if (kind == StreamId.Kind.EVENTS && !purge.dropsUnread()) {
-          headers = List.of(KEEPS_UNREAD);
         }
         appendRecord(keyText, encodeKey(keyText), /* value= */ null, headers, StreamHead.NONE);
       }
-    }
-    return new Result(/* accepted= */ true, StreamHead.NONE).encode();
-  }
-
-  /** Appends or removes the marker of a journal migration, and returns the encoded reply. */
-  private ByteBuffer setClosed(boolean closes) {
-    if (closes != isClosed || uncommittedWrites.containsKey(CLOSED_KEY)) {
-      ByteBuffer value = closes ? ByteBuffer.allocate(0) : null;
-      appendRecord(CLOSED_KEY, encodeKey(CLOSED_KEY), value, List.of(), StreamHead.NONE);
     }
     return new Result(/* accepted= */ true, StreamHead.NONE).encode();
   }
@@ -537,15 +417,14 @@ public final class JournalState implements ReplicatedState {
 
   /**
    * Encodes where a recovering entity's events, snapshots and durable state end. It encodes a
-   * rejection instead during a journal migration, while the entity has an uncommitted write, and on
-   * a follower, which cannot know of such writes (J8).
+   * rejection instead while the entity has an uncommitted write, and on a follower, which cannot
+   * know of such writes (J8).
    */
   private ByteBuffer encodeEntityHeads(String persistenceId) {
     String eventsKey = StreamId.Kind.EVENTS.of(persistenceId).key();
     String snapshotsKey = StreamId.Kind.SNAPSHOTS.of(persistenceId).key();
     String stateKey = StreamId.Kind.STATE.of(persistenceId).key();
     if (log == null
-        || isClosedForMigration()
         || uncommittedWrites.containsKey(eventsKey)
         || uncommittedWrites.containsKey(snapshotsKey)
         || uncommittedWrites.containsKey(stateKey)) {
@@ -566,24 +445,13 @@ public final class JournalState implements ReplicatedState {
   }
 
   @Override
-  public long compactionLimit(long appliedOffset) {
-    return readers.compactionLimit(appliedOffset);
-  }
-
-  @Override
-  public Map<String, Double> readerWaitRatios() {
-    return readers.waitRatios();
-  }
-
-  @Override
   public long lagExemptBytes() {
-    return obsoleteRevisions.reportBytesBelow(compactionLimit(context.appliedOffset()));
+    return supersededRevisionBytes;
   }
 
   @Override
   public void handleTimePassed() {
     scans.expirePurges();
-    readers.handleTimePassed(indexMemory);
   }
 
   @Override

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
-import io.tidemark.internal.readers.Registration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
 import java.util.Deque;
@@ -14,7 +13,6 @@ import java.util.Map;
 import java.util.NavigableSet;
 import java.util.TreeSet;
 import java.util.UUID;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the log offsets at which entities were recently purged, that is, completely erased.
@@ -32,7 +30,7 @@ final class RecentPurges {
   private static final int RETAINED_PURGES = 10_000;
 
   /** One committed purge of the events, the snapshots or the state whose key has this hash. */
-  private record Purge(long hash, long offset, boolean dropsUnread) {}
+  private record Purge(long hash, long offset) {}
 
   private final Deque<Purge> oldestFirst = new ArrayDeque<>();
   private final NavigableSet<Purge> byKey =
@@ -46,9 +44,9 @@ final class RecentPurges {
     uncommitted.put(hash(key), offset);
   }
 
-  void addCommitted(String key, long offset, boolean dropsUnread) {
+  void addCommitted(String key, long offset) {
     uncommitted.remove(hash(key), offset);
-    add(new Purge(hash(key), offset, dropsUnread));
+    add(new Purge(hash(key), offset));
   }
 
   private void add(Purge purge) {
@@ -62,39 +60,19 @@ final class RecentPurges {
     return lastCommittedOffset;
   }
 
+  /** Returns whether a later, committed purge hides the entity's record at this offset. */
+  boolean isErased(StreamId id, long offset) {
+    return offset < lastCommittedOffset && offset < committedOffsetOf(id);
+  }
+
   /**
-   * Returns whether a later, committed purge hides the entity's record at this offset. A reader
-   * still receives the events that it has yet to process, if it began before their purge.
-   *
-   * @param reader null for a query that is not a registered reader of events
+   * Returns the offset of the last committed purge of an entity's events, snapshots or state, or −1
+   * if none is known.
    */
-  boolean isErased(StreamId id, long offset, @Nullable Registration reader) {
-    return offset < lastCommittedOffset
-        && purgesAfter(id, offset).stream()
-            .anyMatch(it -> reader == null || offset < reader.limit() || hides(it, reader));
-  }
-
-  private static boolean hides(Purge purge, @Nullable Registration reader) {
-    return reader == null || purge.dropsUnread() || purge.offset() < reader.beganAt();
-  }
-
-  private NavigableSet<Purge> purgesAfter(StreamId id, long offset) {
+  long committedOffsetOf(StreamId id) {
     long hash = hash(id.key());
-    return byKey.subSet(
-        new Purge(hash, offset, false), false, new Purge(hash, Long.MAX_VALUE, false), true);
-  }
-
-  /**
-   * Returns the offset of the last committed purge that hides an entity's events, snapshots or
-   * state from the reader, or −1 if none is known.
-   */
-  long committedOffsetOf(StreamId id, @Nullable Registration reader) {
-    for (Purge purge : purgesAfter(id, -1).descendingSet()) {
-      if (hides(purge, reader)) {
-        return purge.offset();
-      }
-    }
-    return -1;
+    Purge last = byKey.floor(new Purge(hash, Long.MAX_VALUE));
+    return last != null && last.hash() == hash ? last.offset() : -1;
   }
 
   boolean exceedsRetention() {
@@ -126,19 +104,15 @@ final class RecentPurges {
    * not committed yet, or −1 if none is known.
    */
   long latestOffsetOf(StreamId id) {
-    return uncommitted.getOrDefault(hash(id.key()), committedOffsetOf(id, /* reader= */ null));
+    return uncommitted.getOrDefault(hash(id.key()), committedOffsetOf(id));
   }
 
   void writeCheckpoint(FieldWriter fields) {
-    fields.writeList(
-        oldestFirst,
-        (out, it) ->
-            out.writeVarlong(it.hash).writeVarlong(it.offset).writeVarlong(it.dropsUnread ? 1 : 0));
+    fields.writeList(oldestFirst, (out, it) -> out.writeVarlong(it.hash).writeVarlong(it.offset));
   }
 
   void readCheckpoint(FieldReader in) {
-    in.readList(it -> new Purge(it.readVarlong(), it.readVarlong(), it.readVarlong() != 0))
-        .forEach(this::add);
+    in.readList(it -> new Purge(it.readVarlong(), it.readVarlong())).forEach(this::add);
   }
 
   private static long hash(String key) {

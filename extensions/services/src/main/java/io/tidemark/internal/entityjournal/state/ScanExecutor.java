@@ -14,8 +14,6 @@ import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.readers.ReaderRegistry;
-import io.tidemark.internal.readers.Registration;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
@@ -59,7 +57,6 @@ final class ScanExecutor {
   private final OffsetRangeIndex index = new OffsetRangeIndex();
   private final Set<Runnable> watches = new LinkedHashSet<>();
   private final RecentPurges purges;
-  private final ReaderRegistry readers;
 
   /** The offset of the last applied record that belongs to an entity, or −1 if there is none. */
   private long lastEntityOffset = -1;
@@ -74,12 +71,7 @@ final class ScanExecutor {
 
   private long lastPurgeExpiryNanos;
 
-  ScanExecutor(
-      ReplicatedStateContext context,
-      StreamIndex heads,
-      RecentPurges purges,
-      ReaderRegistry readers) {
-    this.readers = readers;
+  ScanExecutor(ReplicatedStateContext context, StreamIndex heads, RecentPurges purges) {
     this.context = context;
     this.heads = heads;
     this.purges = purges;
@@ -139,11 +131,7 @@ final class ScanExecutor {
     LogPosition from = scan.from();
     long endOffset = Math.max(from.offset(), Math.min(scan.until(), context.appliedOffset()));
     OffsetRangeIndex.Range range = index.nextRange(scan.filter().terms(), from.offset());
-    Registration reader = registrationOf(scan.filter());
-    String refusal = reader == null ? null : reader.refusal(context.topicName());
-    if (refusal != null) {
-      respond.accept(JournalCommand.Result.encodeFailure(ErrorCode.INVALID_CONFIG, refusal));
-    } else if (!isInHistory(from)) {
+    if (!isInHistory(from)) {
       respond.accept(
           ScanPage.diverging(positionAt(commonEndOffset(from)), positionAt(context.appliedOffset()))
               .encode());
@@ -168,21 +156,12 @@ final class ScanExecutor {
     }
   }
 
-  private @Nullable Registration registrationOf(ScanFilter filter) {
-    return filter.reader() == null ? null : readers.find(filter.reader());
-  }
-
   /** Returns the last known purge (erasure) of each entity that the request names. */
   private List<ScannedRecord> lastPurges(ScanRequest scan) {
     return scan.filter().terms().stream()
         .map(it -> it.kind().of(it.name()))
         .map(
-            id ->
-                ScannedRecord.purge(
-                    id,
-                    purges.committedOffsetOf(id, registrationOf(scan.filter())),
-                    -1,
-                    ScannedRecord.NO_VALUE))
+            id -> ScannedRecord.purge(id, purges.committedOffsetOf(id), -1, ScannedRecord.NO_VALUE))
         .filter(it -> it.offset() >= 0)
         .toList();
   }
@@ -252,11 +231,6 @@ final class ScanExecutor {
     long compactedTo = fetched.cleaned().highWatermark();
     long remainingBytes = Math.min(scan.maxBytes(), context.maxBytes() / 2);
     long nextOffset = startOffset;
-    Registration registration = registrationOf(scan.filter());
-    if (registration != null && registration.status() != Registration.Status.ACTIVE) {
-      // The reader has expired during the fetch, so compaction may have removed its records.
-      return null;
-    }
     for (RecordBatch batch : RecordBatches.parse(fetched.records().duplicate())) {
       if (nextOffset >= endOffset || batch.baseOffset() > nextOffset || !batch.checksumMatches()) {
         break;
@@ -292,9 +266,7 @@ final class ScanExecutor {
   private @Nullable ScannedRecord selectRecord(
       ScanFilter filter, Record record, int epoch, long endOffset) {
     ScannedRecord entry = ScannedRecord.of(record, epoch);
-    if (entry == null
-        || !filter.matches(entry)
-        || purges.isErased(entry.id(), entry.offset(), registrationOf(filter))) {
+    if (entry == null || !filter.matches(entry) || purges.isErased(entry.id(), entry.offset())) {
       return null;
     }
     if (entry.id().kind() == StreamId.Kind.STATE && !entry.isPurge()) {

@@ -45,21 +45,6 @@ public final class EventStore {
   }
 
   /**
-   * Encodes events that a journal migration copies. Without events, the record only raises the
-   * entity's highest sequence number.
-   *
-   * @param origin a negative number that identifies the source journal
-   */
-  public Entry encodeMigratedWrite(
-      String persistenceId, int origin, long highestSequenceNr, List<StoredEvent> events) {
-    return LargeValueStore.encodeEntry(
-        stream(persistenceId),
-        highestSequenceNr,
-        Entry.KEEP_ALL,
-        new JournalRecord.Events(origin, events));
-  }
-
-  /**
    * Appends the entries if the entity's highest sequence number is {@code expectedSequenceNr}. The
    * entries may skip sequence numbers.
    */
@@ -86,28 +71,6 @@ public final class EventStore {
   public EventReplay replay(
       String persistenceId, StreamHead head, long fromSequenceNr, long toSequenceNr) {
     return new EventReplay(stream(persistenceId), head, fromSequenceNr, toSequenceNr);
-  }
-
-  /** Finds the offset of the record with the entity's last event, or −1 if there is none. */
-  public CompletionStage<Long> lastEventOffset(String persistenceId) {
-    EntityStream stream = stream(persistenceId);
-    return stream.runFromHead(
-        head -> {
-          long[] eventOffset = {-1};
-          return stream
-              .readBackwards(
-                  EntityStream.recordByRecord(head, /* minSequenceNr= */ 0),
-                  record -> {
-                    JournalRecord value = JournalRecord.decode(record.requireValue());
-                    if (value instanceof JournalRecord.LargeValueCommit
-                        || (value instanceof JournalRecord.Events write
-                            && !write.events().isEmpty())) {
-                      eventOffset[0] = record.offset();
-                    }
-                    return eventOffset[0] < 0;
-                  })
-              .thenApply(done -> eventOffset[0]);
-        });
   }
 
   /** Hides the events up to a sequence number, and lets compaction remove their records. */
@@ -180,12 +143,9 @@ public final class EventStore {
   /**
    * Erases an entity's events, snapshots and durable state, so that its sequence numbers restart at
    * 1.
-   *
-   * @param dropsUnread whether even the readers that began earlier no longer receive the events
    */
-  public CompletionStage<Void> purge(String persistenceId, String stateTag, boolean dropsUnread) {
-    return stream(persistenceId)
-        .purge(new JournalCommand.Purge(persistenceId, stateTag, dropsUnread));
+  public CompletionStage<Void> purge(String persistenceId, String stateTag) {
+    return stream(persistenceId).purge(new JournalCommand.Purge(persistenceId, stateTag));
   }
 
   private EntityStream stream(String persistenceId) {

@@ -123,12 +123,10 @@ public final class LargeValueStore {
     if (record instanceof JournalRecord.Events write) {
       List<String> tags =
           write.events().stream().flatMap(it -> it.tags().stream()).distinct().toList();
-      return new LargeValueCommit(firstPartOffset, lastPartOffset, write.migrated(), tags).encode();
+      return new LargeValueCommit(firstPartOffset, lastPartOffset, tags).encode();
     }
     var state = (JournalRecord.State) record;
-    return new LargeValueCommit(
-            firstPartOffset, lastPartOffset, state.node() < 0, List.of(state.tag()))
-        .encode();
+    return new LargeValueCommit(firstPartOffset, lastPartOffset, List.of(state.tag())).encode();
   }
 
   /**

@@ -29,7 +29,6 @@ import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
 import io.tidemark.internal.protocol.group.GroupRequest.FetchOffsets;
 import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
 import io.tidemark.internal.protocol.group.GroupRequest.Leave;
-import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.protocol.group.GroupResponse.Assigned;
 import io.tidemark.internal.protocol.group.GroupResponse.OffsetsFetched;
@@ -421,22 +420,6 @@ class GroupCoordinatorTest {
     assertEquals(List.of(), offsets());
     coordinator.startCoordinator(/* epoch= */ 2, /* partitions= */ 4);
     assertEquals(List.of(), offsets(), "the next coordinator reads it so");
-  }
-
-  @Test
-  void an_outboxs_offsets_survive_offset_expiry_and_a_delete_group_request() {
-    coordinator.commitAsNonMember(partition(1), /* offset= */ 5);
-    List<CommittedOffset> stored = offsets();
-    String outbox = GroupRequestRules.OUTBOX_PREFIX + "orders";
-    coordinator.request(nonMemberCommit(outbox, /* sequence= */ 1, stored));
-    coordinator.advanceMillis(1);
-
-    coordinator.advanceMillis(2 * RETENTION_MS);
-    coordinator.request(new GroupRequest.DeleteGroup(outbox));
-
-    assertEquals(List.of(), offsets(), "an ordinary group's offsets have expired");
-    assertEquals(
-        stored, ((OffsetsFetched) coordinator.request(new FetchOffsets(outbox))).offsets());
   }
 
   @Test

@@ -7,8 +7,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.EncodedStringSize;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
 import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
-import java.nio.charset.StandardCharsets;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,14 +14,6 @@ import org.jspecify.annotations.Nullable;
  * __consumer_offsets} whose leader is the group's coordinator.
  */
 public final class GroupRequestRules {
-  /** The prefix of the group IDs of outboxes. The offsets of these groups never expire. */
-  public static final String OUTBOX_PREFIX = "tidemark-outbox-";
-
-  /**
-   * Longer topic names are hashed in the name of an outbox, because they become part of
-   * transactional IDs, which are limited to 249 characters.
-   */
-  private static final int MAX_OUTBOX_TOPIC_CHARS = 110;
 
   /** The longest string in Kafka's protocol. */
   private static final int MAX_ID_BYTES = Short.MAX_VALUE;
@@ -144,13 +134,5 @@ public final class GroupRequestRules {
       }
     }
     return null;
-  }
-
-  /** Returns what follows {@link #OUTBOX_PREFIX} in the group ID of an outbox of state machines. */
-  public static String machineOutboxName(String outbox, String topic) {
-    byte[] bytes = topic.getBytes(StandardCharsets.UTF_8);
-    return outbox
-        + "@"
-        + (bytes.length > MAX_OUTBOX_TOPIC_CHARS ? UUID.nameUUIDFromBytes(bytes) : topic);
   }
 }

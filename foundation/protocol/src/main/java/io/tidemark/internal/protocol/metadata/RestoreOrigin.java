@@ -15,8 +15,8 @@ import java.util.UUID;
  * @param replaced the latest backup that each cluster with the same root had at the time of the
  *     restore
  * @param order the {@code tidemark.restore} settings that the nodes had for the restore
- * @param paused whether side effects such as timers, jobs and outboxes wait for the operator to
- *     finish the restore
+ * @param paused whether side effects such as timers and jobs wait for the operator to finish the
+ *     restore
  */
 public record RestoreOrigin(
     UUID root,

@@ -22,7 +22,6 @@ import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.QueryPeer;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
-import io.tidemark.internal.readers.ReaderRegistry;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
@@ -163,10 +162,7 @@ public final class Leaders implements ExternalCallAttempts.Environment {
           new Standby.Setup(
               1,
               id,
-              host ->
-                  machines =
-                      new MachineHost<>(
-                          logic, host, id.topicId(), attempts, ReaderRegistry.DEFAULT_MAX_WAIT),
+              host -> machines = new MachineHost<>(logic, host, id.topicId(), attempts),
               status -> {},
               SessionRequest.SESSION_TIMEOUT_NANOS,
               () -> diskFull,

@@ -13,7 +13,6 @@ import io.tidemark.management.internal.status.EntityFailoverEvent;
 import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeReport;
-import io.tidemark.management.internal.status.ProjectionSummary;
 import io.tidemark.management.internal.status.Severity;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -47,8 +46,7 @@ public record ClusterStatusReport(
     List<ClusterHistoryEvent> events,
     @Nullable LastBackup backup,
     List<EntityFailoverEvent> failovers,
-    List<MachineSummary> machines,
-    List<ProjectionSummary> projections) {
+    List<MachineSummary> machines) {
   /**
    * When the cluster last completed a backup.
    *
@@ -92,8 +90,7 @@ public record ClusterStatusReport(
       ClusterView view,
       List<GroupLag> stalledGroups,
       ClusterHistory history,
-      List<EntityFailoverEvent> failovers,
-      List<ProjectionSummary> projections) {
+      List<EntityFailoverEvent> failovers) {
     ClusterHealth counts = ClusterHealth.of(view.image());
     List<Problem> problems = ClusterDiagnosis.findProblems(view, counts, stalledGroups);
     long seriousProblems = problems.stream().filter(it -> it.severity() != Severity.INFO).count();
@@ -115,8 +112,7 @@ public record ClusterStatusReport(
         history.events(view, failovers),
         lastBackupOf(view),
         failovers,
-        MachineSummary.of(view),
-        projections);
+        MachineSummary.of(view));
   }
 
   /**
@@ -136,8 +132,7 @@ public record ClusterStatusReport(
         events,
         backup,
         failovers,
-        machines,
-        projections.stream().map(ProjectionSummary::withoutApplicationData).toList());
+        machines);
   }
 
   /** Returns the age and time of the last complete backup, or null if backups are disabled. */

@@ -41,7 +41,7 @@ export function eventItem({severity, timeMs, text}) {
   return element(`li.${severity}`, element('time', formatTime(timeMs)), text);
 }
 
-/** Creates a label that says whether a consumer group or projection keeps up. */
+/** Creates a label that says whether a consumer group keeps up. */
 export function progressPill({lag, stalledMs}) {
   if (stalledMs > 0) return pill('WARNING', `no commit for ${formatDuration(stalledMs)}`);
   return lag > 0 ? pill('INFO', 'behind') : pill('GOOD', 'up to date');

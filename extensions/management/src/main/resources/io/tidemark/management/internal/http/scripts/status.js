@@ -60,7 +60,6 @@ function renderStatus(status) {
     status.machines.map(it => element('option', it.type)),
   );
   render('types', machineTypeTable(status.machines));
-  render('projection-lags', projectionTable(status.projections));
   render('failovers', failoverTable(status.failovers));
   render('backup', backupLine(status.backup));
   renderWriteRate(status.records);
@@ -146,24 +145,6 @@ function machineTypeTable(types) {
       pill(it.loaded < it.replicas ? 'WARNING' : 'GOOD', `${it.loaded} of ${it.replicas}`),
     ]),
   );
-}
-
-function projectionTable(projections) {
-  return table(
-    ['Projection', 'Lag', 'Oldest unprocessed event', 'Progress'],
-    projections.map(it => [
-      it.name,
-      formatNumber(it.lag),
-      it.lagMs > 0 ? `${formatDuration(it.lagMs)} ago` : '–',
-      projectionProgress(it),
-    ]),
-  );
-}
-
-function projectionProgress({lag, paused, failing, failure}) {
-  if (failing > 0) return [pill('WARNING', `${formatNumber(failing)} failing`), ' ', failure ?? ''];
-  if (paused > 0) return pill('PLAIN', `${formatNumber(paused)} paused`);
-  return lag < 0 ? pill('PLAIN', 'unknown') : progressPill({lag, stalledMs: 0});
 }
 
 function failoverTable(failovers) {

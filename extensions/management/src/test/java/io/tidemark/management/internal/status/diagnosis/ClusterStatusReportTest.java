@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.GroupState;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.clock.ClockSkew;
-import io.tidemark.internal.entityjournal.projection.ProjectionRecordId;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -48,7 +47,6 @@ import io.tidemark.management.internal.status.NodeObservation.Contact;
 import io.tidemark.management.internal.status.NodeReport;
 import io.tidemark.management.internal.status.NodeReport.Disk;
 import io.tidemark.management.internal.status.PartitionReport;
-import io.tidemark.management.internal.status.ProjectionSummary;
 import io.tidemark.management.internal.status.Severity;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
 import java.util.ArrayList;
@@ -158,7 +156,7 @@ class ClusterStatusReportTest {
   }
 
   private ClusterStatusReport status() {
-    return ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of(), List.of());
+    return ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of());
   }
 
   @Test
@@ -172,10 +170,10 @@ class ClusterStatusReportTest {
   }
 
   @Test
-  void a_forked_cluster_reports_an_unfinished_restore_with_paused_projections_and_elections() {
+  void a_forked_cluster_reports_an_unfinished_restore_with_paused_jobs_and_elections() {
     apply(new MetadataRecord.OriginChanged(RestoreOrigin.NONE.withOrder(RestoreOrder.NONE, true)));
 
-    assertOnly(Kind.RESTORE_UNFINISHED, "projections and elections are paused");
+    assertOnly(Kind.RESTORE_UNFINISHED, "jobs and elections are paused");
   }
 
   private void assertOnly(Kind kind, String text) {
@@ -275,39 +273,10 @@ class ClusterStatusReportTest {
 
   @Test
   void failing_background_work_of_another_node_is_a_problem() {
-    failures.add(new BackgroundFailures.Failure("Outbox 'orders'", "no topic"));
+    failures.add(new BackgroundFailures.Failure("Job 'orders'", "no topic"));
     reportNode(3, HEALTHY_DISK, CAUGHT_UP);
 
-    assertOnly(Kind.BACKGROUND_TASK_FAILED, "Outbox 'orders' fails on node 3. Cause: no topic");
-  }
-
-  @Test
-  void a_projection_shows_its_failing_event_only_to_users_who_may_read_data() {
-    String instance = new ProjectionRecordId.Instance("totals", "0-511").describe();
-    failures.add(new BackgroundFailures.Failure(instance, "event 7 of Cart|anna"));
-    reportNode(3, HEALTHY_DISK, CAUGHT_UP);
-    ProjectionSummary similarName =
-        new ProjectionSummary(
-            "total",
-            /* lag= */ 0,
-            /* lagMs= */ 0,
-            /* paused= */ 0,
-            /* failing= */ 0,
-            /* failure= */ null);
-    List<ProjectionSummary> projections =
-        List.of(
-            similarName.withFailuresIn(view()),
-            totalsProjection(/* failing= */ 0, /* failure= */ null).withFailuresIn(view()));
-
-    ClusterStatusReport status =
-        ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of(), projections);
-
-    assertEquals(
-        List.of(similarName, totalsProjection(/* failing= */ 1, "event 7 of Cart|anna")),
-        status.projections());
-    assertEquals(
-        List.of(similarName, totalsProjection(/* failing= */ 1, /* failure= */ null)),
-        status.withoutApplicationData().projections());
+    assertOnly(Kind.BACKGROUND_TASK_FAILED, "Job 'orders' fails on node 3. Cause: no topic");
   }
 
   private void assignReplicas(Integer... nodes) {
@@ -781,10 +750,5 @@ class ClusterStatusReportTest {
         /* overdueMs= */ MINUTES.toMillis(15),
         /* holdMs= */ 0,
         problem);
-  }
-
-  private static ProjectionSummary totalsProjection(int failing, String failure) {
-    return new ProjectionSummary(
-        "totals", /* lag= */ 5, /* lagMs= */ 1_000, /* paused= */ 0, failing, failure);
   }
 }

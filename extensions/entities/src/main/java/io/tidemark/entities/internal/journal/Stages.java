@@ -1,4 +1,4 @@
-package io.tidemark.internal.entityjournal.projection;
+package io.tidemark.entities.internal.journal;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -6,10 +6,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
-/**
- * Runs an asynchronous operation for each element of a list, such as the records of projections.
- */
-public final class Stages {
+/** Runs an asynchronous operation for each element of a list, such as the journals of a cluster. */
+final class Stages {
   private static final int MAX_CONCURRENT = 16;
 
   private Stages() {}
@@ -19,7 +17,7 @@ public final class Stages {
    * operations run at a time. After a failure, the stage waits for the running operations, and
    * starts no others.
    */
-  public static <T, R> CompletionStage<List<R>> traverse(
+  static <T, R> CompletionStage<List<R>> traverse(
       List<T> elements, Function<T, CompletionStage<R>> operation) {
     List<R> results = new ArrayList<>();
     CompletionStage<Void> previous = CompletableFuture.completedFuture(null);

@@ -6,25 +6,14 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
-import io.tidemark.internal.readers.ReaderRequest;
-import io.tidemark.internal.readers.ReaderRequest.Register;
-import io.tidemark.internal.readers.ReaderRequest.ReportFailure;
-import io.tidemark.internal.readers.ReaderRequest.SetStatus;
-import io.tidemark.internal.readers.ReaderRequest.SkipEvent;
-import io.tidemark.internal.readers.Registration;
-import io.tidemark.internal.readers.Registration.FailedEvent;
-import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.internal.core.lists.ListPage;
 import io.tidemark.machines.internal.core.lists.ListRecord;
-import io.tidemark.machines.internal.core.model.MachineCall;
-import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.MachineReply;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -38,7 +27,7 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-class ListsAndHoldsTest {
+class MachineListsTest {
   record Put(int value) implements Command<Integer, Integer> {}
 
   private static final Predicate<Integer> EVEN = it -> it % 2 == 0;
@@ -234,59 +223,5 @@ class ListsAndHoldsTest {
     partition.damage = UnaryOperator.identity();
     partition.settle();
     assertListed("m2", "m4", "m6");
-  }
-
-  private FieldReader outbox(MachineCall call) {
-    MachineReply reply = partition.run(call);
-    partition.commit();
-    return new FieldReader(reply.value().bytes());
-  }
-
-  private Registration outbox(ReaderRequest request) {
-    return outbox(OutboxCalls.updateReader("o", request)).readList(Registration::read).get(0);
-  }
-
-  private static Register limit(long offset) {
-    return new Register(OutboxCalls.readerId("o"), offset);
-  }
-
-  private long resumeOffset(long committedOffset, int leaderEpoch) {
-    return outbox(OutboxCalls.findResumeOffset("o", committedOffset, leaderEpoch)).readVarlong();
-  }
-
-  @Test
-  void the_compaction_limit_and_the_skipped_event_of_an_outbox_survive_a_leader_change() {
-    startWithMachines(PLAIN, 1, 2, 3);
-    outbox(limit(2));
-    outbox(new ReportFailure("outbox/o", "e", 2));
-    outbox(new SkipEvent("outbox/o", "e"));
-
-    startWithMachines(PLAIN);
-
-    assertEquals(2, outbox(limit(0)).limit());
-    assertEquals(
-        List.of(new FailedEvent("e", 2, /* isSkipped= */ true)), outbox(limit(0)).failures());
-    // Nothing has to wait for the outbox until a record supersedes events.
-    assertEquals(9, partition.host.compactionLimit(9));
-    partition.host.apply(new Record(7, 0, MachineRecords.key("gone"), null, List.of()), null);
-    assertEquals(7, partition.host.compactionLimit(9));
-    outbox(new SetStatus("outbox/o", Registration.Status.RETIRED));
-    assertEquals(9, partition.host.compactionLimit(9));
-    assertEquals(
-        ErrorCode.INVALID_CONFIG, partition.run(OutboxCalls.updateReader("o", limit(0))).error());
-  }
-
-  @Test
-  void
-      an_outbox_resumes_at_the_offset_where_the_log_diverged_but_never_below_its_compaction_limit() {
-    startWithMachines(PLAIN, 1, 2, 3, 4, 5, 6);
-    partition.host.recordLeaderEpoch(1, 0);
-    partition.host.recordLeaderEpoch(3, 4);
-    outbox(limit(2));
-
-    assertEquals(3, resumeOffset(3, 1));
-    assertEquals(6, resumeOffset(6, 3));
-    assertEquals(4, resumeOffset(99, 2));
-    assertEquals(2, resumeOffset(0, -1));
   }
 }
