@@ -98,18 +98,6 @@ class JournalLimitsTest {
 
     private final List<Long> numbers = new ArrayList<>();
 
-    CheckpointFields isClosed(boolean isClosed) {
-      return add(isClosed ? 1 : 0);
-    }
-
-    CheckpointFields deletionCount(long count) {
-      return add(count);
-    }
-
-    CheckpointFields purgeCount(long count) {
-      return add(count);
-    }
-
     CheckpointFields epochCount(long count) {
       return add(count);
     }
@@ -148,22 +136,19 @@ class JournalLimitsTest {
     }
   }
 
-  private static CheckpointFields readerCount(long count) {
-    return new CheckpointFields().isClosed(false).add(count);
+  private static CheckpointFields purgeCount(long count) {
+    return new CheckpointFields().add(count);
   }
 
   private static CheckpointFields emptyUpToTags() {
-    return readerCount(0).deletionCount(0).purgeCount(0).epochCount(0);
+    return purgeCount(0).epochCount(0);
   }
 
   static Stream<Arguments> malformedCheckpoints() {
     return Stream.of(
-        readerCount(-1).failsWith("length -1"),
-        readerCount(2_000_000_000).failsWith("length 2000000000"),
-        readerCount(0).deletionCount(0).purgeCount(2_000_000_000).failsWith("length 2000000000"),
-        readerCount(0)
-            .deletionCount(0)
-            .purgeCount(0)
+        purgeCount(-1).failsWith("length -1"),
+        purgeCount(2_000_000_000).failsWith("length 2000000000"),
+        purgeCount(0)
             .epochCount(2)
             .epoch(5, /* startOffset= */ 5)
             .epoch(4, /* startOffset= */ 4)

@@ -14,7 +14,7 @@ class BackgroundFailuresTest {
   void a_failure_stays_with_its_last_reason_until_it_is_cleared_or_expires() {
     failures.report("Job", "first");
     failures.report("Job", "second");
-    failures.reportBriefly("Job", "no topic");
+    failures.reportBriefly("Election", "no topic");
     assertEquals(2, failures.current().size());
 
     now += BackgroundFailures.BRIEF_REPORT_DURATION.toNanos();
