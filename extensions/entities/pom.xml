@@ -105,6 +105,11 @@
           <scope>test</scope>
         </dependency>
         <dependency>
+          <groupId>com.typesafe.akka</groupId>
+          <artifactId>akka-serialization-jackson_${scala.binary}</artifactId>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>com.h2database</groupId>
           <artifactId>h2</artifactId>
           <scope>test</scope>

@@ -11,7 +11,9 @@ import io.tidemark.jvm.ProjectTree;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
@@ -32,7 +34,7 @@ class DocSnippetsTest {
   @CsvSource({
     "how-to/consuming.md, ConsumingSnippets.java",
     "how-to/topic-to-database.md, ProjectionsExampleTest.java",
-    "how-to/projections.md, PopularityProjection.java Popularity.java",
+    "how-to/read-models.md, ReadModels.java EventReader.java",
     "how-to/sharding.md, PartitionActors.java ShardingSnippets.java",
     "how-to/embedding.md, EmbeddingSnippets.java"
   })
@@ -40,7 +42,9 @@ class DocSnippetsTest {
       throws IOException {
     StringBuilder code = new StringBuilder();
     for (String source : sources.split(" ")) {
-      code.append(withoutIndentation(ProjectTree.read(ProjectTree.file(source))));
+      for (Path file : ProjectTree.allFiles(source)) {
+        code.append(withoutIndentation(ProjectTree.read(file)));
+      }
     }
 
     List<String> blocks = blocks("java", page);
@@ -51,6 +55,16 @@ class DocSnippetsTest {
           .as(() -> sources + " does not hold:\n" + block)
           .isGreaterThanOrEqualTo(0);
     }
+  }
+
+  @Test
+  void the_examples_have_the_same_event_reader_as_the_guide_to_read_models() throws IOException {
+    Set<String> versions = new HashSet<>();
+    for (Path copy : ProjectTree.allFiles("EventReader.java")) {
+      versions.add(ProjectTree.read(copy).replaceFirst("package .*;", ""));
+    }
+
+    assertThat(versions).hasSize(1);
   }
 
   @ParameterizedTest
