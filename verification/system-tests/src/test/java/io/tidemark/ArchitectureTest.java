@@ -48,7 +48,6 @@ class ArchitectureTest {
           "stream",
           "coordinator",
           "standby",
-          "readers",
           "entityjournal",
           "backup");
 

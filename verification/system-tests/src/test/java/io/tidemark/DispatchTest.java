@@ -118,10 +118,6 @@ class DispatchTest {
               "they name no writer",
               "EventsDeleted LargeValuePart SnapshotPart SnapshotRange"),
           new Exemption(
-              "EventStore JournalRecord",
-              "they have no events",
-              "EventsDeleted SnapshotPart SnapshotRange State"),
-          new Exemption(
               "EventReplay JournalRecord",
               "they neither give nor delete events",
               "LargeValuePart SnapshotPart SnapshotRange State"),
