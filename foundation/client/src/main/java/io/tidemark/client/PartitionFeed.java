@@ -166,10 +166,6 @@ final class PartitionFeed {
     return partition;
   }
 
-  StartPosition startPosition() {
-    return startPosition;
-  }
-
   /**
    * Records that the application has processed everything before this position, so that the source
    * resumes there if it is run again.

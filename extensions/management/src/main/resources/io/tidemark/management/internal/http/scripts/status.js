@@ -1,7 +1,7 @@
 // Loads and shows the cluster's overall status: its health, problems, nodes and recent events.
 
 import {ApiError, request} from './api.js';
-import {changeButton, eventItem, link, pill, progressPill, table} from './components.js';
+import {changeButton, eventItem, link, pill, table} from './components.js';
 import {byId, element, render} from './dom.js';
 import {formatDuration, formatNumber, formatSize, formatTime} from './format.js';
 import {mayRepair} from './permissions.js';
