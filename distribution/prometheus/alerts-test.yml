@@ -153,13 +153,6 @@ tests:
       - {series: 'tidemark_machines_parked{instance="b"}', values: '0x10 3x5'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkWorkIsParked", alertstate="firing", severity="warning"})', eval_time: 13m, exp_samples: [{labels: '{}', value: 1}]}
-  - name: TidemarkWorkIsOverdue
-    interval: 1m
-    input_series:
-      - {series: 'tidemark_machines_pending_age_seconds{instance="a"}', values: '0+60x10'}
-      - {series: 'tidemark_machines_pending_age_seconds{instance="b"}', values: '30x10'}
-    promql_expr_test:
-      - {expr: 'count(ALERTS{alertname="TidemarkWorkIsOverdue", alertstate="firing", severity="warning"})', eval_time: 8m, exp_samples: [{labels: '{}', value: 1}]}
   - name: TidemarkLimitNear
     interval: 1m
     input_series:

@@ -108,15 +108,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $value }} timers, calls, messages or scheduled jobs keep failing on {{ $labels.instance }}'
+          summary: '{{ $value }} timers or scheduled jobs keep failing on {{ $labels.instance }}'
           description: They are kept and retried. The command 'tidemark machine TYPE' shows the reasons.
-      - alert: TidemarkWorkIsOverdue
-        expr: tidemark_machines_pending_age_seconds > 300
-        for: 1m
-        labels: {severity: warning}
-        annotations:
-          summary: 'A message or an external call has been pending for {{ $value | humanizeDuration }} on {{ $labels.instance }}'
-          description: Its receiver is down or too slow. The command 'tidemark status' shows the pending work of each type.
       - alert: TidemarkLimitNear
         expr: tidemark_limit_used_ratio > 0.7
         for: 1m

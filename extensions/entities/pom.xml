@@ -25,7 +25,7 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
-      <artifactId>tidemark-machines</artifactId>
+      <artifactId>tidemark-services</artifactId>
     </dependency>
   </dependencies>
 

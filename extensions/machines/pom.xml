@@ -11,7 +11,7 @@
   </parent>
   <artifactId>tidemark-machines</artifactId>
   <name>Tidemark state machines</name>
-  <description>Replicated state machines with timers and sagas, and a built-in map, locks, leader election and scheduled jobs</description>
+  <description>Replicated state machines with timers, and a built-in map, locks, leader election and scheduled jobs</description>
 
   <properties>
     <module.name>io.tidemark.machines</module.name>

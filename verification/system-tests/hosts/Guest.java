@@ -23,8 +23,6 @@ import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.entities.JournalQueries;
 import io.tidemark.machines.Command;
-import io.tidemark.machines.ExternalCall;
-import io.tidemark.machines.ExternalCalls;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
 import io.tidemark.serialization.Deserializer;
@@ -57,23 +55,6 @@ public final class Guest {
               Add.class,
               (total, add, effects) -> effects.persist(new Added(add.amount())).thenReply(it -> it))
           .onEvent(Added.class, (total, added) -> total + added.amount());
-
-  record Invite(String name) implements Command<Integer, Integer> {}
-
-  record Visit(String name) implements ExternalCall<Integer> {}
-
-  record Visited(int count) {}
-
-  /** Visits an entity in an external call, and stores the entity's reply. */
-  private static final MachineType<Visited, Integer> INVITATION =
-      MachineType.<Visited, Integer>of("invitation", 0)
-          .onCommand(
-              Invite.class,
-              (count, invite, effects) ->
-                  effects.none().call(new Visit(invite.name())).thenReply(it -> it))
-          .onResult(
-              Visit.class, (count, visit, reply, effects) -> effects.persist(new Visited(reply)))
-          .onEvent(Visited.class, (count, visited) -> visited.count());
 
   /** Counts its messages, and replies with the count. */
   public static final class Visits extends AbstractPersistentActor {
@@ -135,7 +116,7 @@ public final class Guest {
     return ClusterSharding.get(system).start("Visits", Props.create(Visits.class), byMessage);
   }
 
-  /** An external call writes to an entity, and a query publishes its event to a topic. */
+  /** An entity stores an event, which a query publishes to a topic. */
   private static void useStreams(ActorSystem system, int round) throws Exception {
     TidemarkClient client = Tidemark.get(system).client();
     String name = "visitor-" + round;
@@ -144,9 +125,7 @@ public final class Guest {
     var consumer = ConsumerSettings.create(client, Deserializer.string(), Deserializer.string());
     await(client.ensureTopic(NewTopic.of(name, 1).withConfigs(Map.of("cleanup-policy", "compact"))));
 
-    var calls = ExternalCalls.on(Visit.class, visit -> visit(system, visit.name()));
-    var invitations = Machines.get(system).init(INVITATION, calls);
-    await(invitations.refFor(name).ask(new Invite(name)));
+    expect(1, await(visit(system, name).thenApplyAsync(it -> it, Runnable::run)));
     await(
         JournalQueries.get(system)
             .eventsByPersistenceId(id, 1, 1)

@@ -11,14 +11,9 @@ import java.time.Duration;
 import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
-/**
- * The second release changes the classes of the state, the event, a command, a message and the
- * timers.
- */
+/** The second release changes the classes of the state, the event, a command and the timers. */
 record Account(long total, PVector<String> lines, String currency) {
-  record Transfer(long id, String to, long cents) implements Command<Account, Done> {}
-
-  record Credit(long id, long cents) implements Command<Account, Done> {}
+  record Deposit(long id, long cents) implements Command<Account, Done> {}
 
   record Due(String what, long id) implements Command<Account, Done> {}
 
@@ -29,10 +24,9 @@ record Account(long total, PVector<String> lines, String currency) {
   static final MachineType<Posted, Account> TYPE =
       MachineType.<Posted, Account>of("account", new Account(0, TreePVector.empty(), "EUR"))
           .onCommand(
-              Transfer.class,
+              Deposit.class,
               (account, command, effects) ->
-                  book(effects, "sent", command.id, -command.cents)
-                      .send(Account.TYPE, command.to, new Credit(command.id, command.cents))
+                  book(effects, "deposited", command.id, command.cents)
                       .startTimer(
                           "settle-" + command.id,
                           new Due("settled", command.id),
@@ -42,14 +36,6 @@ record Account(long total, PVector<String> lines, String currency) {
                           new Due("idle", command.id),
                           effects.now().plus(Duration.ofDays(1)))
                       .thenReply(after -> Done.done()))
-          .onCommand(
-              Credit.class,
-              (account, command, effects) ->
-                  book(effects, "received", command.id, command.cents)
-                      .thenReply(after -> Done.done()))
-          .onResult(
-              Credit.class,
-              (account, command, done, effects) -> book(effects, "confirmed", command.id, 0))
           .onCommand(
               Due.class,
               (account, command, effects) ->
@@ -69,8 +55,7 @@ record Account(long total, PVector<String> lines, String currency) {
                   .renameClass("Booked", Posted.class)
                   .renameClass("Remind", Due.class)
                   .renameField(Account.class, "balance", "total")
-                  .renameField(Transfer.class, "amount", "cents")
-                  .renameField(Credit.class, "amount", "cents")
+                  .renameField(Deposit.class, "amount", "cents")
                   .renameField(Posted.class, "amount", "cents")
                   .addField(Account.class, "currency", "EUR"));
 

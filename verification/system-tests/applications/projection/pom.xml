@@ -34,6 +34,11 @@
     </dependency>
     <dependency>
       <groupId>com.lightbend.akka</groupId>
+      <artifactId>akka-projection-eventsourced_2.13</artifactId>
+      <version>1.4.0</version>
+    </dependency>
+    <dependency>
+      <groupId>com.lightbend.akka</groupId>
       <artifactId>akka-projection-jdbc_2.13</artifactId>
       <version>1.4.0</version>
     </dependency>

@@ -105,7 +105,7 @@ class DispatchTest {
               "MetadataInvariants ControllerRequest",
               "the others must not expand an ISR, and must wait for their commit",
               "ActivateBroker AddVoter AlterAcls AlterPartitionReassignment AlterSettings"
-                  + " AlterTopicConfigs BrokerDied CheckMachineTypeRemoval"
+                  + " AlterTopicConfigs BrokerDied"
                   + " ConfirmForeignEpoch ConfirmSession"
                   + " AddClusterMember ClaimRecognition RemoveClusterMembers"
                   + " CreateInternalTopic CreatePartitions CreateTopic DeleteTopic DescribeBackups"
@@ -232,8 +232,7 @@ class DispatchTest {
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
                   + " InitProducerId ListAcls ReportReplicas RevokeLease"
                   + " AddClusterMember ClaimRecognition RemoveClusterMembers"
-                  + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic HostState RemoveMachineType"
-                  + " CheckMachineTypeRemoval"),
+                  + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic HostState RemoveMachineType"),
           new Exemption(
               "StateTopicGuard ControllerRequest",
               "the others are no topic requests, or concern only replicas",
@@ -244,7 +243,7 @@ class DispatchTest {
                   + " RegisterBroker RemoveMachineType RemoveVoter ReportDisk ReportReplicas"
                   + " ResignController RevokeLease RunBackupTask StepAside UnpinTopic"
                   + " AddClusterMember ClaimRecognition RemoveClusterMembers"
-                  + " UnregisterBroker CheckMachineTypeRemoval"),
+                  + " UnregisterBroker"),
           new Exemption(
               "QuorumMessageFilter QuorumEffect",
               "ControllerReplicaCore does the others",
@@ -284,7 +283,7 @@ class DispatchTest {
           new Exemption(
               "Standby SessionRequest",
               "StandbyLeader gets the others",
-              "DeliverMessages OpenSession ReportVersion"),
+              "OpenSession ReportVersion"),
           new Exemption(
               "StateShard SessionRequest",
               "refused: Standby and StandbyLeader handle the others before",

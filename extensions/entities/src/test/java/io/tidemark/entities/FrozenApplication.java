@@ -4,7 +4,6 @@ import static io.tidemark.common.IsolationLevel.READ_COMMITTED;
 import static io.tidemark.common.IsolationLevel.READ_UNCOMMITTED;
 import static io.tidemark.entities.SharedNode.awaitMessages;
 import static io.tidemark.entities.SharedNode.result;
-import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -27,8 +26,6 @@ import io.tidemark.common.Acl;
 import io.tidemark.common.Compression;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.machines.Command;
-import io.tidemark.machines.ExternalCall;
-import io.tidemark.machines.ExternalCalls;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
@@ -78,12 +75,10 @@ final class FrozenApplication {
 
   record Append(String text) implements Command<String, Integer> {}
 
-  /** Fails in the cluster that writes the samples, so that its work is still pending in them. */
+  /** Fails in the cluster that writes the samples, so that its timer is still pending in them. */
   record Finish() implements Command<String, String> {}
 
   record Begin() implements Command<String, Integer> {}
-
-  record Fetch() implements ExternalCall<String> {}
 
   record Read() implements Query<String, String> {}
 
@@ -105,18 +100,13 @@ final class FrozenApplication {
         ProducerSettings.create(
             Tidemark.get(node).client(), Serializer.string(), Serializer.string());
     Machines machines = Machines.get(node);
-    texts =
-        machines.init(
-            type("texts"),
-            ExternalCalls.on(
-                Fetch.class,
-                it -> isWriter ? new CompletableFuture<String>() : completedFuture("fetched")));
+    texts = machines.init(type());
     values = ReplicatedMap.of(machines, "values", Values.class);
     tokens = ReplicatedMap.of(machines, "tokens", Long.class);
   }
 
-  private MachineType<Append, String> type(String name) {
-    return MachineType.<Append, String>of(name, "")
+  private MachineType<Append, String> type() {
+    return MachineType.<Append, String>of("texts", "")
         .withPartitions(2)
         .onCommand(Append.class, (text, it, e) -> e.persist(it).thenReply(String::length))
         .onCommand(
@@ -130,18 +120,7 @@ final class FrozenApplication {
         .onCommand(
             Begin.class,
             (text, it, e) ->
-                (switch (e.machineId()) {
-                      case "timer" -> e.none().startTimer("now", new Finish(), Duration.ZERO);
-                      case "call" -> e.none().call("outside", new Fetch());
-                      case "parked" ->
-                          e.none()
-                              .send(type("texts"), "receiver", new Finish())
-                              .send(type("texts"), "delivered", new Append("once"));
-                      default -> e.none().send(type("late"), "receiver", new Finish());
-                    })
-                    .thenReply(String::length))
-        .onResult(Finish.class, (text, sent, reply, e) -> e.persist(new Append(reply)))
-        .onResult(Fetch.class, (text, sent, reply, e) -> e.persist(new Append(reply)))
+                e.none().startTimer("now", new Finish(), Duration.ZERO).thenReply(String::length))
         .onQuery(Read.class, (text, it) -> text)
         .onEvent(Append.class, (text, it) -> text + it.text())
         .withList("large", text -> text.length() > LARGE.length());
@@ -205,10 +184,8 @@ final class FrozenApplication {
       result(texts.refFor("large").ask(new Append(LARGE)));
     }
     result(texts.refFor("keyed").ask(new Append("first"), "key"));
-    List.of("timer", "call", "parked", "unsent")
-        .forEach(it -> result(texts.refFor(it).ask(new Begin())));
-    awaitText(texts, "delivered", "once");
-    compact(type("texts").topic());
+    result(texts.refFor("timer").ask(new Begin()));
+    compact(type().topic());
 
     result(values.put("kept", VALUES));
     result(values.put("removed", VALUES));
@@ -222,17 +199,7 @@ final class FrozenApplication {
     assertEquals(5, result(texts.refFor("keyed").ask(new Append("first"), "key")));
     result(texts.refFor("keyed").ask(new Append("second")));
 
-    awaitText(
-        Machines.get(node)
-            .init(type("late"), ExternalCalls.on(Fetch.class, it -> completedFuture(""))),
-        "receiver",
-        "finished");
-    awaitText(texts, "unsent", "answered");
-    awaitText(texts, "parked", "answered");
-    awaitText(texts, "receiver", "finished");
     awaitText(texts, "timer", "finished");
-    awaitText(texts, "call", "fetched");
-    awaitText(texts, "delivered", "once");
 
     assertEquals(List.of("kept"), all(values.keys("")));
     assertEquals(VALUES, result(values.get("kept")).orElseThrow().value());

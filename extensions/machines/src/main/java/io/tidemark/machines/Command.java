@@ -12,4 +12,4 @@ package io.tidemark.machines;
  *     the command to another kind of state machine does not compile
  * @param <R> the type of the reply
  */
-public interface Command<S, R> extends Request<R> {}
+public interface Command<S, R> {}

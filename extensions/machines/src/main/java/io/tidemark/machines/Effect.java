@@ -2,10 +2,7 @@ package io.tidemark.machines;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
-import akka.annotation.ApiMayChange;
 import io.tidemark.machines.internal.codec.schema.TypeIntrospection;
-import io.tidemark.machines.internal.core.model.ExternalCallRecords;
-import io.tidemark.machines.internal.core.model.MachineCall;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -16,9 +13,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a command handler: events, timers, messages to other state machines, external
- * calls, and a reply. All of them are committed atomically. Create an effect with the {@link
- * Effects} that the handler receives.
+ * The result of a command handler: events, timers and a reply. All of them are committed
+ * atomically. Create an effect with the {@link Effects} that the handler receives.
  *
  * <pre>{@code
  * return effects
@@ -32,21 +28,9 @@ import org.jspecify.annotations.Nullable;
  * @param <R> the type of the reply
  */
 public final class Effect<E, S, R> {
-  /** A timer, message or external call in an effect. */
-  sealed interface Action {}
-
-  /** Sends a command as a message to the state machine with the given type and ID. */
-  record Send(ReceiverType<?> type, String id, Command<?, ?> command) implements Action {}
-
-  /**
-   * Starts an external call, or cancels one if {@code call} is null. The key is empty if the
-   * application has not named the call.
-   */
-  record ExternalCallAction(String key, @Nullable ExternalCall<?> call) implements Action {}
 
   /** Starts a timer, or cancels it if the command is null. An unused delay or time is −1. */
-  record Timer(String key, @Nullable Command<?, ?> command, long delayMs, long fireAtMs)
-      implements Action {
+  record Timer(String key, @Nullable Command<?, ?> command, long delayMs, long fireAtMs) {
     private static final long UNUSED = -1;
 
     Timer {
@@ -67,41 +51,33 @@ public final class Effect<E, S, R> {
   }
 
   /**
-   * An immutable linked list of actions, newest first. Builders share its tail, so that adding an
-   * action copies nothing.
+   * An immutable linked list of timers, newest first. Builders share its tail, so that adding a
+   * timer copies nothing.
    */
-  record ActionChain(Action last, @Nullable ActionChain previous) {}
+  record TimerChain(Timer last, @Nullable TimerChain previous) {}
 
-  /** The events and actions that one run of a handler has put into any builder. */
+  /** The events and timers that one run of a handler has put into any builder. */
   static final class CreatedParts {
     final List<Object> parts = new ArrayList<>();
 
     /**
-     * Throws if the handler has built an event or action that is missing from the returned effect.
+     * Throws if the handler has built an event or timer that is missing from the returned effect.
      * That includes unused alternatives, which cannot be told from a forgotten return value.
      */
     void requireAllIn(Effect<?, ?, ?> returned) {
-      if (parts.size() > returned.events.size() + returned.actions.size()) {
+      if (parts.size() > returned.events.size() + returned.timers.size()) {
         List<Object> unusedParts = new ArrayList<>(parts);
         returned.events.forEach(unusedParts::remove);
-        returned.actions.forEach(unusedParts::remove);
+        returned.timers.forEach(unusedParts::remove);
         throw new IllegalStateException(
-            "this handler would lose the %s, which is not in the effect that it returns. To keep it, write effect = effect.send(...), and one persistAll for all events. If it is an unused alternative, do not build it. Decide first: validate and catch before you build, and replace orElse with orElseGet"
+            "this handler would lose the %s, which is not in the effect that it returns. To keep it, write effect = effect.startTimer(...), and one persistAll for all events. If it is an unused alternative, do not build it. Decide first: validate and catch before you build, and replace orElse with orElseGet"
                 .formatted(describe(unusedParts.get(0))));
       }
     }
 
-    /** Describes an event, timer, message or external call for an error message. */
+    /** Describes an event or timer for an error message. */
     private static String describe(Object part) {
-      if (part instanceof Send it) {
-        return "message " + TypeIntrospection.storedClassOf(it.command()).getSimpleName();
-      } else if (part instanceof ExternalCallAction it) {
-        ExternalCall<?> call = it.call();
-        if (call != null && it.key().isEmpty()) {
-          return "call " + TypeIntrospection.storedClassOf(call).getSimpleName();
-        }
-        return (call == null ? "cancellation of " : "") + "call '%.50s'".formatted(it.key());
-      } else if (part instanceof Timer it) {
+      if (part instanceof Timer it) {
         return (it.command() == null ? "cancellation of " : "")
             + "timer '%.50s'".formatted(it.key());
       }
@@ -110,18 +86,17 @@ public final class Effect<E, S, R> {
   }
 
   final List<E> events;
-  final List<Action> actions;
+  final List<Timer> timers;
   final Function<S, R> reply;
 
-  private Effect(List<E> events, List<Action> actions, Function<S, R> reply) {
+  private Effect(List<E> events, List<Timer> timers, Function<S, R> reply) {
     this.events = events;
-    this.actions = actions;
+    this.timers = timers;
     this.reply = reply;
   }
 
   /**
-   * An effect that has no reply yet. A command handler completes it with {@link #thenReply},
-   * whereas a {@link ResultHandler} returns it as it is.
+   * An effect that has no reply yet. A command handler completes it with {@link #thenReply}.
    *
    * <p>Each method returns a new builder, which you must use from then on. To catch a forgotten
    * return value, Tidemark fails the handler if anything that it has added to a builder is missing
@@ -138,13 +113,13 @@ public final class Effect<E, S, R> {
     private static final long ROUND_UP_NANOS = MILLISECONDS.toNanos(1) - 1;
 
     private final List<E> events;
-    private final @Nullable ActionChain actions;
+    private final @Nullable TimerChain timers;
     private final CreatedParts createdParts;
 
-    Builder(List<E> events, @Nullable ActionChain actions, CreatedParts createdParts) {
+    Builder(List<E> events, @Nullable TimerChain timers, CreatedParts createdParts) {
       this.createdParts = createdParts;
       this.events = events;
-      this.actions = actions;
+      this.timers = timers;
     }
 
     /**
@@ -168,7 +143,7 @@ public final class Effect<E, S, R> {
             "timer '%s' has the delay %s; allowed: zero to 100 years".formatted(key, delay));
       }
       long delayMs = delay.plusNanos(ROUND_UP_NANOS).toMillis();
-      return withAction(Timer.afterDelay(key, Objects.requireNonNull(command, "command"), delayMs));
+      return withTimer(Timer.afterDelay(key, Objects.requireNonNull(command, "command"), delayMs));
     }
 
     /**
@@ -179,7 +154,7 @@ public final class Effect<E, S, R> {
      */
     public Builder<E, S> startTimerAt(String key, Command<? super S, ?> command, Instant time) {
       long fireAtMs = Math.max(0, time.plusNanos(ROUND_UP_NANOS).toEpochMilli());
-      return withAction(Timer.atTime(key, Objects.requireNonNull(command, "command"), fireAtMs));
+      return withTimer(Timer.atTime(key, Objects.requireNonNull(command, "command"), fireAtMs));
     }
 
     /**
@@ -187,90 +162,12 @@ public final class Effect<E, S, R> {
      * effect. Does nothing if there is no such timer.
      */
     public Builder<E, S> cancelTimer(String key) {
-      return withAction(Timer.cancellation(key));
+      return withTimer(Timer.cancellation(key));
     }
 
-    /**
-     * Sends a command to a state machine once this effect is committed. The command runs exactly
-     * once, even if nodes fail, and messages between the same two state machines keep their order.
-     *
-     * <p>A message has no timeout. If its command fails, it is {@linkplain ParkedWork parked} and
-     * retried. The reply is delivered only if the sending type has a {@linkplain
-     * MachineType#onResult result handler} for the command. A message that is too large or cannot
-     * be serialized fails the whole effect, and nothing is written.
-     *
-     * @param type the receiver's type, which may be the sender's own. Inside that constant's
-     *     initializer, Java requires its qualified name, such as {@code Bank.ACCOUNT}
-     * @param id the receiver's ID, of 1 to 1,000 characters
-     * @param <T> the type of the receiver's state
-     * @throws IllegalArgumentException if the ID is invalid
-     */
-    @ApiMayChange
-    public <T> Builder<E, S> send(ReceiverType<T> type, String id, Command<? super T, ?> command) {
-      Objects.requireNonNull(
-          type,
-          "the receiver's type is null; read its constant in the handler, not before it is set");
-      Objects.requireNonNull(command, "command");
-      return withAction(new Send(type, MachineCall.validateKeyPart("machine ID", id), command));
-    }
-
-    /**
-     * Makes an external call once this effect is committed. The call's {@linkplain ExternalCalls
-     * function} runs at least once, but only one result is accepted and passed to the {@linkplain
-     * MachineType#onResult result handler}, if there is one. If its {@link RetryPolicy} gives up,
-     * the {@linkplain MachineType#onFailure failure handler} runs instead. External calls may run
-     * in any order.
-     *
-     * <p>A call that is too large, cannot be serialized or has no registered function fails the
-     * whole effect, and nothing is written.
-     */
-    @ApiMayChange
-    public Builder<E, S> call(ExternalCall<?> call) {
-      return withAction(new ExternalCallAction("", Objects.requireNonNull(call, "call")));
-    }
-
-    /**
-     * Like {@link #call(ExternalCall)}, but names the call so that a later effect can {@linkplain
-     * #cancelCall cancel} or {@linkplain #replaceCall replace} it. The whole effect fails if this
-     * state machine still has a pending call with that key. The call's own result or failure
-     * handler may use the key again.
-     *
-     * @param key 1 to 900 characters, not starting with {@code #}. Keys of calls and keys of timers
-     *     do not conflict
-     * @throws IllegalArgumentException if the key is invalid
-     */
-    @ApiMayChange
-    public Builder<E, S> call(String key, ExternalCall<?> call) {
-      Objects.requireNonNull(call, "call");
-      return withAction(new ExternalCallAction(ExternalCallRecords.validateKey(key), call));
-    }
-
-    /**
-     * {@linkplain #cancelCall Cancels} the pending call with this key, if there is one, and makes a
-     * new call with that key. The cancelled call may never run.
-     *
-     * @throws IllegalArgumentException if the key is invalid
-     */
-    @ApiMayChange
-    public Builder<E, S> replaceCall(String key, ExternalCall<?> call) {
-      return cancelCall(key).call(key, call);
-    }
-
-    /**
-     * Cancels this state machine's pending external call with the given key, if there is one. Its
-     * result or failure is never delivered, even if it is already parked. However, an attempt may
-     * already have reached the external system, or may still reach it.
-     *
-     * @throws IllegalArgumentException if the key is invalid
-     */
-    @ApiMayChange
-    public Builder<E, S> cancelCall(String key) {
-      return withAction(new ExternalCallAction(ExternalCallRecords.validateKey(key), null));
-    }
-
-    private Builder<E, S> withAction(Action action) {
-      createdParts.parts.add(action);
-      return new Builder<>(events, new ActionChain(action, actions), createdParts);
+    private Builder<E, S> withTimer(Timer timer) {
+      createdParts.parts.add(timer);
+      return new Builder<>(events, new TimerChain(timer, timers), createdParts);
     }
 
     /**
@@ -281,11 +178,11 @@ public final class Effect<E, S, R> {
      * @param <R> the type of the reply
      */
     public <R> Effect<E, S, R> thenReply(Function<S, R> reply) {
-      if (actions == null) {
+      if (timers == null) {
         return new Effect<>(events, List.of(), reply);
       }
-      List<Action> inOrder = new ArrayList<>();
-      for (ActionChain it = actions; it != null; it = it.previous()) {
+      List<Timer> inOrder = new ArrayList<>();
+      for (TimerChain it = timers; it != null; it = it.previous()) {
         inOrder.add(it.last());
       }
       Collections.reverse(inOrder);

@@ -38,7 +38,7 @@ public final class Effects<E, S> {
     return new Effect.Builder<>(eventsCopy, null, createdParts);
   }
 
-  /** Begins an effect without events, to which you can add timers, messages and external calls. */
+  /** Begins an effect without events, to which you can add timers. */
   public Effect.Builder<E, S> none() {
     return persistAll(List.of());
   }

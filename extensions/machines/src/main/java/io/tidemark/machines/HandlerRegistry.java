@@ -5,80 +5,45 @@ import io.tidemark.machines.internal.codec.schema.SchemaHistory;
 import io.tidemark.machines.internal.codec.schema.TypeIntrospection;
 import java.lang.reflect.Modifier;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
  * Holds, in immutable collections, the code that an application has registered on a {@code
- * MachineType}: the handler for each class of command, query and event, the handlers for the
- * results of messages and external calls, and the predicates that select state machines for
- * secondary indexes. It also holds the type's schema changes and the classes of the commands that
- * operators may send.
+ * MachineType}: the handler for each class of command, query and event, and the predicates that
+ * select state machines for secondary indexes. It also holds the type's schema changes.
  */
 record HandlerRegistry<E, S>(
     Map<Class<?>, CommandHandler<E, S, Object, ?>> commands,
     Map<Class<?>, BiFunction<S, Object, ?>> queries,
     Map<Class<?>, BiFunction<S, Object, S>> events,
-    Map<Class<?>, ResultHandler<E, S, Object, Object>> results,
-    Map<Class<?>, ResultHandler<E, S, Object, RequestFailure>> failures,
     Map<String, Predicate<? super S>> lists,
-    Set<Class<?>> operatorCommands,
     SchemaHistory schemaHistory) {
 
   static <E, S> HandlerRegistry<E, S> none() {
-    return new HandlerRegistry<>(
-        Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Map.of(), Set.of(), SchemaHistory.NONE);
+    return new HandlerRegistry<>(Map.of(), Map.of(), Map.of(), Map.of(), SchemaHistory.NONE);
   }
 
   <R, C> HandlerRegistry<E, S> onCommand(Class<C> type, CommandHandler<E, S, C, R> handler) {
     CommandHandler<E, S, Object, R> untyped =
         (state, it, effects) -> handler.apply(state, type.cast(it), effects);
     var updated = withHandler(commands, type, untyped);
-    return new HandlerRegistry<>(
-        updated, queries, events, results, failures, lists, operatorCommands, schemaHistory);
+    return new HandlerRegistry<>(updated, queries, events, lists, schemaHistory);
   }
 
   <Q> HandlerRegistry<E, S> onQuery(Class<Q> type, BiFunction<S, Q, ?> handler) {
     BiFunction<S, Object, ?> untyped = (state, it) -> handler.apply(state, type.cast(it));
     var updated = withHandler(queries, type, untyped);
-    return new HandlerRegistry<>(
-        commands, updated, events, results, failures, lists, operatorCommands, schemaHistory);
+    return new HandlerRegistry<>(commands, updated, events, lists, schemaHistory);
   }
 
   <T> HandlerRegistry<E, S> onEvent(Class<T> type, BiFunction<S, T, S> handler) {
     BiFunction<S, Object, S> untyped = (state, it) -> handler.apply(state, type.cast(it));
     var updated = withHandler(events, type, untyped);
-    return new HandlerRegistry<>(
-        commands, queries, updated, results, failures, lists, operatorCommands, schemaHistory);
-  }
-
-  @SuppressWarnings("unchecked") // The handler only gets this class and its result type.
-  HandlerRegistry<E, S> onResult(Class<?> type, ResultHandler<E, S, ?, ?> handler) {
-    var untyped = (ResultHandler<E, S, Object, Object>) handler;
-    var updated = withHandler(results, type, untyped);
-    return new HandlerRegistry<>(
-        commands, queries, events, updated, failures, lists, operatorCommands, schemaHistory);
-  }
-
-  <C> HandlerRegistry<E, S> onFailure(
-      Class<C> type, ResultHandler<E, S, C, RequestFailure> handler) {
-    ResultHandler<E, S, Object, RequestFailure> untyped =
-        (state, request, failure, effects) ->
-            handler.apply(state, type.cast(request), failure, effects);
-    var updated = withHandler(failures, type, untyped);
-    return new HandlerRegistry<>(
-        commands, queries, events, results, updated, lists, operatorCommands, schemaHistory);
-  }
-
-  /** Returns whether a result or failure handler is registered for a message or external call. */
-  boolean hasResultOrFailureHandler(Object request) {
-    Class<?> type = TypeIntrospection.storedClassOf(request);
-    return results.containsKey(type) || failures.containsKey(type);
+    return new HandlerRegistry<>(commands, queries, updated, lists, schemaHistory);
   }
 
   HandlerRegistry<E, S> withList(String name, Predicate<? super S> condition) {
@@ -87,34 +52,11 @@ record HandlerRegistry<E, S>(
       throw new IllegalArgumentException(
           "the list '%s' is declared twice; keep one".formatted(name));
     }
-    return new HandlerRegistry<>(
-        commands,
-        queries,
-        events,
-        results,
-        failures,
-        Map.copyOf(updated),
-        operatorCommands,
-        schemaHistory);
-  }
-
-  HandlerRegistry<E, S> withOperatorCommand(Class<?> type) {
-    Set<Class<?>> updated = new HashSet<>(operatorCommands);
-    for (Class<?> concreteClass : concreteClassesOf(type).toList()) {
-      if (!commands.containsKey(concreteClass)) {
-        throw new IllegalArgumentException(
-            "The operator command %s has no handler. Call onCommand before withOperatorCommand."
-                .formatted(concreteClass.getName()));
-      }
-      updated.add(concreteClass);
-    }
-    return new HandlerRegistry<>(
-        commands, queries, events, results, failures, lists, Set.copyOf(updated), schemaHistory);
+    return new HandlerRegistry<>(commands, queries, events, Map.copyOf(updated), schemaHistory);
   }
 
   HandlerRegistry<E, S> withSchemaHistory(SchemaHistory schema) {
-    return new HandlerRegistry<>(
-        commands, queries, events, results, failures, lists, operatorCommands, schema);
+    return new HandlerRegistry<>(commands, queries, events, lists, schema);
   }
 
   /**
@@ -141,7 +83,8 @@ record HandlerRegistry<E, S>(
    * Returns a copy of the map with the handler added for a class, or for each implementation of a
    * sealed type. Throws if one of those classes already has a handler.
    */
-  static <H> Map<Class<?>, H> withHandler(Map<Class<?>, H> handlers, Class<?> type, H handler) {
+  private static <H> Map<Class<?>, H> withHandler(
+      Map<Class<?>, H> handlers, Class<?> type, H handler) {
     Map<Class<?>, H> updated = new HashMap<>(handlers);
     for (Class<?> concreteClass : concreteClassesOf(type).toList()) {
       if (updated.put(concreteClass, handler) != null) {

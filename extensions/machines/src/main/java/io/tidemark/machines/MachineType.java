@@ -3,19 +3,15 @@ package io.tidemark.machines;
 import akka.annotation.ApiMayChange;
 import io.tidemark.internal.controller.topic.NewPartitions;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeAccess;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.codec.schema.SchemaHistory;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineSettings;
 import java.time.Duration;
-import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.function.BiFunction;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Defines a type of replicated state machine by its empty (initial) state and its handlers for
@@ -51,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  * @param <E> the type of the events
  * @param <S> the type of the state
  */
-public final class MachineType<E, S> extends ReceiverType<S> {
+public final class MachineType<E, S> {
   /** The number of partitions of a state machine type or map that does not choose its own. */
   public static final int DEFAULT_PARTITIONS = 3;
 
@@ -59,8 +55,7 @@ public final class MachineType<E, S> extends ReceiverType<S> {
 
   static {
     MachineTypeAccess.setAccessor(
-        (type, calls, codecContext) ->
-            ((MachineType<?, ?>) type).createAndRegisterLogic((ExternalCalls) calls, codecContext));
+        (type, bindings) -> ((MachineType<?, ?>) type).createLogic(bindings));
   }
 
   /** The settings of the type's topic. */
@@ -122,38 +117,6 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /**
-   * Adds the handler for the results of a class of {@linkplain Effect.Builder#send messages} or
-   * {@linkplain Effect.Builder#call external calls}. If a request is sent while the type has no
-   * such handler, its result is discarded. Do not remove a handler while requests are pending, or
-   * their results will be {@linkplain ParkedWork parked}.
-   *
-   * @param <R> the type of the result
-   * @param <C> the type of the command or the call
-   */
-  @ApiMayChange
-  public <R, C extends Request<R>> MachineType<E, S> onResult(
-      Class<C> type, ResultHandler<E, S, C, R> handler) {
-    return with(handlers.onResult(type, handler));
-  }
-
-  /**
-   * Adds the handler that runs instead of the result handler when a request will never have a
-   * result. For an external call, that happens when its {@link RetryPolicy} gives up, its result
-   * cannot be stored, or an operator discards it. A message fails only when an operator discards
-   * it. A call that the state machine cancels runs neither handler.
-   *
-   * <p>Without this handler, the failed work stays {@linkplain ParkedWork parked} until an operator
-   * resolves it or a release with the handler is deployed.
-   *
-   * @param <C> the type of the command or the call
-   */
-  @ApiMayChange
-  public <C extends Request<?>> MachineType<E, S> onFailure(
-      Class<C> type, ResultHandler<E, S, C, RequestFailure> handler) {
-    return with(handlers.onFailure(type, handler));
-  }
-
-  /**
    * Adds the handler for a class of queries. The handler may run on any replica and sees only
    * committed state. If it throws, only that query fails.
    *
@@ -194,23 +157,6 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   @ApiMayChange
   public MachineType<E, S> withList(String list, Predicate<? super S> condition) {
     return with(handlers.withList(MachineCall.validateKeyPart("name of a list", list), condition));
-  }
-
-  /**
-   * Allows operators to send a command as JSON, from the dashboard or with {@code tidemark machine
-   * --send}, for example to cancel an order that is stuck. These tools reject all other commands.
-   * The operator needs {@code WRITE} permission on the type's {@linkplain #topic topic}, and the
-   * command is recorded in the audit log.
-   *
-   * <p>The command runs through its ordinary handler. An operator can send it to any ID at any
-   * time, so the handler should check that the state allows it.
-   *
-   * @param type a command's class, or a sealed interface and thereby all its implementations
-   * @throws IllegalArgumentException if no handler has been added for the command yet
-   */
-  @ApiMayChange
-  public MachineType<E, S> withOperatorCommand(Class<? extends Command<? super S, ?>> type) {
-    return with(handlers.withOperatorCommand(type));
   }
 
   /**
@@ -312,9 +258,8 @@ public final class MachineType<E, S> extends ReceiverType<S> {
 
   /**
    * Registers a converter for a class that Tidemark cannot store by itself. It applies at any depth
-   * in this type's states, events, commands, queries, replies, external calls and results, except
-   * inside classes that have their own Akka or Jackson serializer. A message to another type uses
-   * the receiver's converters.
+   * in this type's states, events, commands, queries and replies, except inside classes that have
+   * their own Akka or Jackson serializer.
    *
    * @throws IllegalArgumentException if the class has a built-in format or another converter, or if
    *     the stored class has a converter itself
@@ -339,7 +284,6 @@ public final class MachineType<E, S> extends ReceiverType<S> {
   }
 
   /** Returns the name that was passed to {@link #of}. */
-  @Override
   public String name() {
     return name;
   }
@@ -361,47 +305,9 @@ public final class MachineType<E, S> extends ReceiverType<S> {
     return storage;
   }
 
-  @Override
-  MachineTypeAdapter<E, S> createLogic(CodecContext codecContext) {
-    return createLogic(null, codecContext);
-  }
-
-  /**
-   * Creates the adapter through which the runtime runs this type's handlers and codecs.
-   *
-   * @param calls the functions for external calls, or null if no external call will be performed
-   */
-  MachineTypeAdapter<E, S> createLogic(@Nullable ExternalCalls calls, CodecContext codecContext) {
-    return new MachineTypeAdapter<>(name, emptyState, handlers, settings, calls, codecContext);
-  }
-
-  /** Checks that each external call with a result or failure handler has a function. */
-  void requireFunctions(ExternalCalls calls) {
-    Set<Class<?>> callsWithFunction = ((ExternalCalls.Chain) calls).entries.keySet();
-    List<String> missing =
-        Stream.concat(handlers.results().keySet().stream(), handlers.failures().keySet().stream())
-            .filter(
-                it -> ExternalCall.class.isAssignableFrom(it) && !callsWithFunction.contains(it))
-            .map(Class::getSimpleName)
-            .distinct()
-            .sorted()
-            .toList();
-    if (!missing.isEmpty()) {
-      throw new IllegalArgumentException(
-          "machine type '%s' has handlers for the external calls %s, but no functions that perform them; start it with init(type, ExternalCalls.on(%s.class, ...))"
-              .formatted(name, missing, missing.get(0)));
-    }
-  }
-
-  /**
-   * Creates the runtime's adapter for this type, and registers it so that other types can exchange
-   * messages with this one.
-   */
-  private MachineTypeAdapter<E, S> createAndRegisterLogic(
-      @Nullable ExternalCalls calls, CodecContext codecContext) {
-    MachineTypeAdapter<E, S> logic = createLogic(calls, codecContext);
-    codecContext.startedTypes().put(name, logic);
-    return logic;
+  /** Creates the adapter through which the runtime runs this type's handlers and codecs. */
+  MachineTypeAdapter<E, S> createLogic(AkkaSerializerBindings bindings) {
+    return new MachineTypeAdapter<>(name, emptyState, handlers, settings, bindings);
   }
 
   private MachineType<E, S> with(HandlerRegistry<E, S> updated) {

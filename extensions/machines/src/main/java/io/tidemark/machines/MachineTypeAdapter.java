@@ -1,19 +1,15 @@
 package io.tidemark.machines;
 
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeLogic;
-import io.tidemark.machines.internal.codec.OperatorCommandCodec;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.codec.StateCodec;
 import io.tidemark.machines.internal.codec.ValueCodec;
 import io.tidemark.machines.internal.codec.schema.SchemaChangeStep;
 import io.tidemark.machines.internal.codec.schema.SchemaFingerprint;
 import io.tidemark.machines.internal.codec.schema.StructuralEquality;
 import io.tidemark.machines.internal.codec.schema.TypeIntrospection;
-import io.tidemark.machines.internal.core.call.ExternalCallProgress;
-import io.tidemark.machines.internal.core.call.StoredFailure;
 import io.tidemark.machines.internal.core.model.MachineSettings;
 import io.tidemark.machines.internal.core.model.Payload;
-import io.tidemark.machines.internal.core.model.ResultCommand;
 import io.tidemark.machines.internal.reflect.StateFingerprint;
 import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.util.ArrayList;
@@ -21,9 +17,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.Set;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -34,22 +28,6 @@ import org.jspecify.annotations.Nullable;
  * and serializes what the handler returns.
  */
 final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
-  private record Failure(
-      Reason reason,
-      String message,
-      Optional<String> exceptionClass,
-      long attempts,
-      Optional<String> callId)
-      implements RequestFailure {
-    Failure(StoredFailure stored) {
-      this(
-          Reason.valueOf(stored.kind().name()),
-          stored.message(),
-          Optional.of(stored.exceptionClass()).filter(it -> !it.isEmpty()),
-          stored.attempts(),
-          Optional.of(stored.callId()).filter(it -> !it.isEmpty()));
-    }
-  }
 
   private final String name;
   private final S emptyState;
@@ -60,13 +38,10 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   /** The codec for commands and queries. */
   private final ValueCodec requestCodec;
 
-  private final OperatorCommandCodec operatorCommandCodec;
   private final ValueCodec eventCodec;
   private final StateCodec stateCodec;
   private final String schemaFingerprint;
   private final StructuralEquality equality;
-  private final MachineMessageCodec messageCodec;
-  private final ExternalCallAdapter externalCalls;
 
   /** The codecs for replies, by the class of the command or query. */
   private final Map<Class<?>, ValueCodec> replyCodecs = new HashMap<>();
@@ -79,8 +54,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
       S emptyState,
       HandlerRegistry<E, S> handlers,
       MachineSettings settings,
-      @Nullable ExternalCalls functions,
-      CodecContext codecContext) {
+      AkkaSerializerBindings bindings) {
     this.name = name;
     this.emptyState = emptyState;
     this.handlers = handlers;
@@ -88,7 +62,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
     this.equality = StructuralEquality.CONTENT.withConverters(converters());
     var codecs =
         new ValueCodec.Factory(
-            "machine type '%s'".formatted(name), handlers.schemaHistory(), codecContext.bindings());
+            "machine type '%s'".formatted(name), handlers.schemaHistory(), bindings);
     for (Class<?> rawClass : handlers.queries().keySet()) {
       replyCodecs.put(
           rawClass,
@@ -100,12 +74,8 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
           codecs.forReplies(rawClass, TypeIntrospection.replyTypeOf(rawClass, Command.class)));
     }
     this.requestCodec = codecs.forCommandsAndQueries(replyCodecs.keySet());
-    this.operatorCommandCodec =
-        new OperatorCommandCodec(codecs, requestCodec, handlers.operatorCommands());
     this.eventCodec = codecs.forEvents(handlers.events().keySet());
     this.stateCodec = new StateCodec(codecs, emptyState);
-    this.messageCodec = new MachineMessageCodec(codecContext, codecs, handlers.failures().keySet());
-    this.externalCalls = new ExternalCallAdapter(name, codecs, functions, handlers);
     this.formerEmptyStates =
         handlers.schemaHistory().stepsOfKind(SchemaChangeStep.EmptyState.class);
     // Fail at startup, rather than at the first snapshot, if the state cannot be stored.
@@ -150,16 +120,6 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   }
 
   @Override
-  public Map<String, String> operatorCommands() {
-    return operatorCommandCodec.templates();
-  }
-
-  @Override
-  public Payload readOperatorCommand(Payload json) {
-    return operatorCommandCodec.read(json);
-  }
-
-  @Override
   public boolean isCurrentOrFormerEmptyState(Payload snapshot) {
     return matchesSnapshot(emptyState, snapshot)
         || formerEmptyStates.stream()
@@ -196,61 +156,7 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
 
   @Override
   public Object decodeCall(Payload call) {
-    return ResultCommand.isResultCommand(call)
-        ? decodeResult(ResultCommand.decode(call))
-        : requestCodec.decodeNonNull(call);
-  }
-
-  /**
-   * Deserializes the result of a message or external call, and throws if this release has no
-   * handler for it. The result then counts as unreadable, so that leadership can move to a replica
-   * that has the handler.
-   */
-  private RequestWithReply decodeResult(ResultCommand result) {
-    RequestWithReply outcome =
-        result.responderType().equals(ResultCommand.EXTERNAL_RESPONDER)
-            ? externalCalls.decode(result)
-            : messageCodec.decode(result);
-    handlerOf(outcome);
-    return outcome;
-  }
-
-  /** Returns the result or failure handler for a finished request, or throws if there is none. */
-  private ResultHandler<E, S, Object, Object> handlerOf(RequestWithReply result) {
-    Object sentRequest = result.request();
-    if (result.reply() instanceof StoredFailure failure) {
-      var handler = requireHandler(handlers.failures(), "Failure", sentRequest);
-      return (state, request, reply, effects) ->
-          handler.apply(state, request, new Failure(failure), effects);
-    }
-    // A sender that has only a failure handler still receives successful replies. Ignore them
-    // instead of parking them for lack of a result handler.
-    if (sentRequest instanceof Command && handlers.hasResultOrFailureHandler(sentRequest)) {
-      return handlers
-          .results()
-          .getOrDefault(
-              TypeIntrospection.storedClassOf(sentRequest),
-              (state, request, reply, effects) -> effects.none());
-    }
-    return requireHandler(handlers.results(), "Result", sentRequest);
-  }
-
-  @Override
-  public Object decodeExternalCall(Payload request) {
-    return externalCalls.decode(request);
-  }
-
-  @Override
-  public CallClass callClassOf(Payload request) {
-    return externalCalls.callClassOf(request);
-  }
-
-  @Override
-  public Runnable attemptExternalCall(
-      ExternalCallAction call,
-      ExternalCallProgress progress,
-      BiConsumer<@Nullable Payload, @Nullable Throwable> onOutcome) {
-    return externalCalls.startAttempt(call, progress, onOutcome);
+    return requestCodec.decodeNonNull(call);
   }
 
   @Override
@@ -272,20 +178,11 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   public Decision<S> decide(S state, Payload command, Context context) {
     Object message = decodeCall(command);
     Effects<E, S> effects = new Effects<>(context);
-    if (message instanceof RequestWithReply outcome) {
-      // A null reply is passed on, because the application's reply type may allow it.
-      Function<Object, Effect.Builder<E, S>> handleReply =
-          reply -> handlerOf(outcome).apply(state, outcome.request(), reply, effects);
-      Effect<E, S, Payload> effect =
-          handleReply.apply(outcome.reply()).thenReply(newState -> Payload.NONE);
-      effects.createdParts.requireAllIn(effect);
-      return encodeEffect(effect.events, effect.actions, effect.reply);
-    }
     Effect<E, S, ?> effect =
         requireHandler(handlers.commands(), "Command", message).apply(state, message, effects);
     return encodeEffect(
         effect.events,
-        effect.actions,
+        effect.timers,
         newState -> {
           Object reply = effect.reply.apply(newState);
           // Check only after the reply function has run, because it could use a builder too.
@@ -294,37 +191,25 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
         });
   }
 
-  /** Serializes the events, timers, messages and external calls of a handler's effect. */
+  /** Serializes the events and timers of a handler's effect. */
   private Decision<S> encodeEffect(
-      List<E> persisted, List<Effect.Action> actions, Function<S, Payload> reply) {
+      List<E> persisted, List<Effect.Timer> timers, Function<S, Payload> reply) {
     List<Payload> eventPayloads = new ArrayList<>(persisted.size());
     for (E event : persisted) {
       // An event without a handler must not reach the log, because no replica could apply it.
       requireHandler(handlers.events(), "Event", event);
       eventPayloads.add(eventCodec.encode(event));
     }
-    if (actions.isEmpty()) {
+    if (timers.isEmpty()) {
       return new Decision<>(eventPayloads, List.of(), reply);
     }
-    Decision<S> decision =
-        new Decision<>(
-            eventPayloads, new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), reply);
-    for (Effect.Action action : actions) {
-      if (action instanceof Effect.Timer timer) {
-        Command<?, ?> timerCommand = timer.command();
-        Payload command = timerCommand == null ? null : encodeCall(timerCommand);
-        decision.timers().add(new Timer(timer.key(), command, timer.delayMs(), timer.fireAtMs()));
-      } else if (action instanceof Effect.Send send) {
-        decision
-            .messages()
-            .add(messageCodec.encode(send, handlers.hasResultOrFailureHandler(send.command())));
-      } else if (action instanceof Effect.ExternalCallAction call) {
-        decision.calls().add(externalCalls.encode(call.key(), call.call()));
-      } else {
-        throw new IllegalArgumentException("unexpected " + action);
-      }
-    }
-    return decision;
+    return new Decision<>(eventPayloads, timers.stream().map(this::encodeTimer).toList(), reply);
+  }
+
+  private Timer encodeTimer(Effect.Timer timer) {
+    Command<?, ?> timerCommand = timer.command();
+    Payload command = timerCommand == null ? null : encodeCall(timerCommand);
+    return new Timer(timer.key(), command, timer.delayMs(), timer.fireAtMs());
   }
 
   @Override

@@ -22,22 +22,18 @@ import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.text.EscapingLogger;
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.ConfiguredTimerCrashGuard;
-import io.tidemark.machines.internal.ExternalCallExecutor;
-import io.tidemark.machines.internal.ExternalCallShutdown;
 import io.tidemark.machines.internal.ExternalSessions;
 import io.tidemark.machines.internal.MachineSettingsCheck;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.MachineHost;
 import io.tidemark.machines.internal.core.model.ReleaseCompatibility;
-import io.tidemark.machines.internal.core.timers.ExternalCallAttempts;
 import io.tidemark.machines.internal.core.timers.TimerCrashGuard;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -75,7 +71,7 @@ public final class Machines implements Extension {
     return new Machines(system, standbys, standbys::client, null);
   }
 
-  private record StartedType(MachineType<?, ?> type, ExternalCalls calls, MachineSet<?, ?> set) {}
+  private record StartedType(MachineType<?, ?> type, MachineSet<?, ?> set) {}
 
   private final ActorSystem<?> system;
 
@@ -87,7 +83,7 @@ public final class Machines implements Extension {
   /** The connections of a client outside the cluster, or null on a node. */
   private final @Nullable ExternalSessions externalSessions;
 
-  private final CodecContext codecContext;
+  private final AkkaSerializerBindings bindings;
   private final TimerCrashGuard crashGuard;
   private final ElasticThreadPool pool;
   private final Duration timeout;
@@ -107,7 +103,7 @@ public final class Machines implements Extension {
             ? TimerCrashGuard.NONE
             : new ConfiguredTimerCrashGuard(system.settings().config());
     this.pool = ApplicationDispatcher.pool(system);
-    this.codecContext = new CodecContext(system);
+    this.bindings = new AkkaSerializerBindings(system);
     this.timeout = system.settings().config().getDuration("tidemark.client.api-timeout");
   }
 
@@ -173,45 +169,22 @@ public final class Machines implements Extension {
    *     set
    * @throws IllegalArgumentException if another type with the same name was started here, a
    *     declared class or the empty state cannot be serialized, a schema change does not match its
-   *     class, or the {@linkplain MachineType#withPartitions number of partitions} has changed. A
-   *     node also rejects a type with a result or failure handler for an external call that has no
-   *     function
-   */
-  public <E, S> MachineSet<E, S> init(MachineType<E, S> type) {
-    return init(type, ExternalCalls.none());
-  }
-
-  /**
-   * Like {@link #init(MachineType)}, for a type that makes external calls. Afterwards, you can use
-   * either method to obtain the same set.
-   *
-   * @param calls the functions that perform the type's external calls on this node
-   * @throws IllegalArgumentException also if the type was already started here without these
-   *     functions
+   *     class, or the {@linkplain MachineType#withPartitions number of partitions} has changed
    */
   @SuppressWarnings("unchecked") // The stored set was created for this same type.
-  @ApiMayChange
-  public synchronized <E, S> MachineSet<E, S> init(MachineType<E, S> type, ExternalCalls calls) {
-    Objects.requireNonNull(calls, "calls");
+  public synchronized <E, S> MachineSet<E, S> init(MachineType<E, S> type) {
     StartedType existing =
-        startedTypes.computeIfAbsent(
-            type.name(), name -> new StartedType(type, calls, startType(type, calls)));
+        startedTypes.computeIfAbsent(type.name(), name -> new StartedType(type, startType(type)));
     if (!existing.type().equals(type)) {
       throw new IllegalArgumentException(
           "another machine type with the name '%s' was started here; keep the type in a constant"
-              .formatted(type.name()));
-    }
-    if (!calls.equals(ExternalCalls.none()) && !calls.equals(existing.calls())) {
-      throw new IllegalArgumentException(
-          "machine type '%s' was started here without these ExternalCalls; pass them only to the first init"
               .formatted(type.name()));
     }
     return (MachineSet<E, S>) existing.set();
   }
 
   /**
-   * Returns access to a type's failing timers, messages and external calls. The caller does not
-   * need the type's classes.
+   * Returns access to a type's failing timers. The caller does not need the type's classes.
    *
    * @param type the name of the state machine type
    */
@@ -237,12 +210,11 @@ public final class Machines implements Extension {
   /**
    * Creates the client for a type and, on a node, declares its topic and hosts its state machines.
    */
-  private <E, S> MachineSet<E, S> startType(MachineType<E, S> type, ExternalCalls calls) {
-    MachineTypeLogic<S> logic = applySkipSetting(type).createLogic(calls, codecContext);
+  private <E, S> MachineSet<E, S> startType(MachineType<E, S> type) {
+    MachineTypeLogic<S> logic = applySkipSetting(type).createLogic(bindings);
     if (standbys == null) {
       return new MachineSet<>(system, logic, clientForTopic.apply(type.topic()), null, timeout);
     }
-    type.requireFunctions(calls);
     TopicDeclaration declaredTopic =
         new TopicDeclaration(
             type.topic(),
@@ -256,16 +228,10 @@ public final class Machines implements Extension {
                 logic.settings().version(),
                 type.storage().eventRetention().toMillis(),
                 logic.settings().idempotencyMs()));
-    ExternalCallAttempts attempts =
-        new ExternalCallAttempts(logic, crashGuard, new ExternalCallExecutor(pool));
     standbys.host(
         declaredTopic,
         ApplicationDispatcher.ID,
-        host -> new MachineHost<>(logic, host, UUID.randomUUID(), attempts));
-    if (!calls.equals(ExternalCalls.none())) {
-      new ExternalCallShutdown(system, type.name(), attempts).register();
-    }
-    codecContext.startedTypes().put(type.name(), logic);
+        host -> new MachineHost<>(logic, host, UUID.randomUUID(), crashGuard));
     return new MachineSet<>(
         system, logic, clientForTopic.apply(type.topic()), declaredTopic, timeout);
   }

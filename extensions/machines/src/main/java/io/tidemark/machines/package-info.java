@@ -11,9 +11,8 @@
  * The partition's leader runs the command handler, which returns an {@link Effect}. The effect's
  * events, timers and reply are committed atomically, and every replica applies the events.
  *
- * <p>Sagas use messages between state machines and {@link ExternalCalls}. {@link SchemaChange}
- * declares how stored classes evolve, and {@link ParkedWork} shows background work that keeps
- * failing. Parts marked {@code @ApiMayChange} are new and may still change incompatibly.
+ * <p>{@link SchemaChange} declares how stored classes evolve, and {@link ParkedWork} shows timers
+ * that keep failing. Parts marked {@code @ApiMayChange} are new and may still change incompatibly.
  */
 @NullMarked
 package io.tidemark.machines;

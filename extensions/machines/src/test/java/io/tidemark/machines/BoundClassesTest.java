@@ -16,8 +16,8 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.serialization.internal.JsonMappers;
 import java.io.IOException;
@@ -179,7 +179,7 @@ class BoundClassesTest {
     return MachineType.of("bound", empty)
         .onQuery(Find.class, (state, it) -> 1L)
         .onQuery(Search.class, (state, it) -> 2L)
-        .createLogic(new CodecContext(SYSTEM));
+        .createLogic(new AkkaSerializerBindings(SYSTEM));
   }
 
   @Test
@@ -244,7 +244,7 @@ class BoundClassesTest {
   private static MachineTypeLogic<Object> withQuery(ByJackson empty) {
     return MachineType.<Object, Object>of("bound", empty)
         .onQuery(empty.getClass(), (state, it) -> 1L)
-        .createLogic(new CodecContext(SYSTEM));
+        .createLogic(new AkkaSerializerBindings(SYSTEM));
   }
 
   @Test
@@ -269,6 +269,8 @@ class BoundClassesTest {
                 SchemaChange.toVersion(2).convert(Report.class, Report.class, it -> it, it -> it));
 
     assertRejected(
-        () -> type.createLogic(new CodecContext(SYSTEM)), "Folder", "conversion of Report");
+        () -> type.createLogic(new AkkaSerializerBindings(SYSTEM)),
+        "Folder",
+        "conversion of Report");
   }
 }

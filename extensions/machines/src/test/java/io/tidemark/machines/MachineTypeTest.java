@@ -5,9 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.protocol.LengthPrefixedList;
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeAccess;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineLogic;
 import io.tidemark.machines.internal.core.model.Payload;
@@ -61,7 +61,7 @@ class MachineTypeTest {
 
   private static <S> MachineTypeLogic<S> logicOf(MachineType<?, S> type) {
     return MachineTypeAccess.logicOf(
-        type, new CodecContext(MachineTypeTest.class.getClassLoader()));
+        type, new AkkaSerializerBindings(MachineTypeTest.class.getClassLoader()));
   }
 
   private static Object replyTo(Command<Object, ?> command) {

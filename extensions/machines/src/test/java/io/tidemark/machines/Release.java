@@ -4,8 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.machines.internal.core.model.UnreadablePayloadException;
 import java.util.stream.Stream;
@@ -14,7 +14,8 @@ import org.junit.jupiter.api.function.Executable;
 /** One release of a type, without a node. */
 record Release<S>(MachineTypeLogic<S> logic) {
   static <S> Release<S> of(MachineType<?, S> type) {
-    return new Release<>(type.createLogic(new CodecContext(Release.class.getClassLoader())));
+    return new Release<>(
+        type.createLogic(new AkkaSerializerBindings(Release.class.getClassLoader())));
   }
 
   /** A release whose states have the class of this one. */

@@ -4,8 +4,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.model.Payload;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,7 +30,7 @@ class SameCommandTest {
               .onCommand(Credit.class, (state, it, effect) -> effect.reply(state)));
 
   private static MachineTypeLogic<Long> logicOf(MachineType<?, Long> type) {
-    return type.createLogic(new CodecContext(SameCommandTest.class.getClassLoader()));
+    return type.createLogic(new AkkaSerializerBindings(SameCommandTest.class.getClassLoader()));
   }
 
   private Payload ship(List<String> items, List<String> stops) {

@@ -10,9 +10,9 @@ import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeAccess;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.MachineHost;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.recipes.internal.LockMachine;
@@ -24,7 +24,8 @@ import org.junit.jupiter.api.Test;
 class LockLimitsTest {
   private final MemoryBudget memory = new MemoryBudget(16 << 20);
   private final MachineTypeLogic<?> logic =
-      MachineTypeAccess.logicOf(LockMachine.TYPE, new CodecContext(getClass().getClassLoader()));
+      MachineTypeAccess.logicOf(
+          LockMachine.TYPE, new AkkaSerializerBindings(getClass().getClassLoader()));
   private final MachineHost<?> leader =
       new MachineHost<>(logic, runtime(ReplicatedStateContext.class), new UUID(1, 1));
   private long end;

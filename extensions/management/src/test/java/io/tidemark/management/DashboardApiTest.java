@@ -134,7 +134,8 @@ class DashboardApiTest {
   }
 
   @Test
-  void lists_need_read_permission_and_repairs_need_write_permission() throws Exception {
+  void lists_need_read_permission_and_retrying_or_discarding_a_timer_needs_write_permission()
+      throws Exception {
     node.client()
         .admin()
         .acls()
@@ -143,14 +144,12 @@ class DashboardApiTest {
                 Acl.allow("User:rita", Operation.DESCRIBE, Acl.Resource.CLUSTER, Acl.CLUSTER),
                 Acl.allow("User:rita", Operation.READ, Acl.Resource.TOPIC, "__machines.trip")));
     DashboardClient reader = visitor("rita");
-    reader.await("type?type=trip", it -> it.toString().contains("does not exist"));
+    reader.await("parked?type=trip", it -> it.toString().contains("does not exist"));
 
-    assertEquals(403, bob.send("GET", "type?type=trip").statusCode());
     assertEquals(403, bob.send("GET", "list?type=trip&list=open").statusCode());
     assertEquals(404, reader.send("GET", "list?type=trip&list=open").statusCode());
-    assertEquals(403, reader.send("PUT", "command?type=trip&id=a&command=Cancel").statusCode());
-    assertEquals(403, reader.send("PUT", "parked?type=trip&cause=0123456789ab").statusCode());
-    assertEquals(403, reader.send("DELETE", "parked?type=trip&cause=0123456789ab").statusCode());
+    assertEquals(403, reader.send("PUT", "parked?type=trip&id=a&key=b").statusCode());
+    assertEquals(403, reader.send("DELETE", "parked?type=trip&id=a&key=b").statusCode());
   }
 
   @Test

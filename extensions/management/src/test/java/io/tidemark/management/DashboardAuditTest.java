@@ -65,7 +65,6 @@ class DashboardAuditTest {
             "entity",
             "machine",
             "parked",
-            "type",
             "list",
             "log-levels");
     List<String> changes =

@@ -85,8 +85,7 @@ class DashboardLoginTest {
       assertEquals(403, status(port, "GET /tidemark/api/machine?type=show&id=a", LOCAL));
       assertEquals(403, status(port, "GET /tidemark/api/parked?type=show", LOCAL));
       assertEquals(403, status(port, "GET /tidemark/api/list?type=show&list=open", LOCAL));
-      assertEquals(403, status(port, "GET /tidemark/api/type?type=show", LOCAL));
-      assertEquals(403, status(port, "PUT /tidemark/api/command?type=show&id=a&command=B", LOCAL));
+      assertEquals(403, status(port, "PUT /tidemark/api/parked?type=show&id=a&key=b", LOCAL));
       assertEquals(403, status(port, DELETE, LOCAL));
     }
   }

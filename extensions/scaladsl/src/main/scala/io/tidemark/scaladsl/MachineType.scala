@@ -32,27 +32,9 @@ final class MachineType[E, S] private (val asJava: machines.MachineType[E, S]) {
    *
    * The handler must have no side effects, because it can run more than once for one command: after
    * a failover, and when a safety check tries it on a copy of the state, even in production. Only
-   * one effect is ever applied. The same check also repeats event, result and query handlers.
+   * one effect is ever applied. The same check also repeats event and query handlers.
    */
   def onCommand[C]: OnCommand[C] = new OnCommand[C]
-
-  /**
-   * Adds the handler for the result of a message to another state machine or of an external call.
-   * The handler has the form `(state, request, result, effect) => ...`.
-   */
-  @ApiMayChange
-  def onResult[C]: MachineType.OnResult[E, S, C] = new MachineType.OnResult(this)
-
-  /**
-   * Adds the handler that runs when a message or an external call will never have a result. The
-   * handler has the form `(state, request, failure, effect) => ...`.
-   */
-  @ApiMayChange
-  def onFailure[C <: machines.Request[_]: ClassTag](
-      handler: (S, C, RequestFailure, Effects[E, S]) => EffectBuilder[E, S]): MachineType[E, S] = {
-    val any: machines.ResultHandler[E, S, C, RequestFailure] = handler(_, _, _, _)
-    forEachCase[C, C](_.onFailure[C](_, any))
-  }
 
   /** Adds the handler of a query. Its answer must fit the type in `Query[S, R]`. */
   def onQuery[Q]: OnQuery[Q] = new OnQuery[Q]
@@ -68,14 +50,6 @@ final class MachineType[E, S] private (val asJava: machines.MachineType[E, S]) {
   @ApiMayChange
   def withList(name: String)(condition: S => Boolean): MachineType[E, S] =
     new MachineType(asJava.withList(name, (state: S) => condition(state)))
-
-  /**
-   * Allows operators to send the command `C` as JSON, from the dashboard or the command line. Add
-   * the command's handler first. For a sealed trait, this allows all of the trait's cases.
-   */
-  @ApiMayChange
-  def withOperatorCommand[C <: Command[_, _]: ClassTag]: MachineType[E, S] =
-    forEachCase[C, Command[S, Any]](_.withOperatorCommand(_))
 
   /** Sets the number of partitions over which the state machines are distributed. */
   def withPartitions(partitions: Int): MachineType[E, S] = new MachineType(asJava.withPartitions(partitions))
@@ -139,21 +113,6 @@ object MachineType {
   /** Creates a type without handlers. Each state machine has the state `empty` before its first event. */
   def apply[E, S](name: String, empty: S): MachineType[E, S] = new MachineType(machines.MachineType.of[E, S](name, empty))
 
-  /** Converts implicitly to the Java class, so that you can pass the type to `send` and to the test kit. */
+  /** Converts implicitly to the Java class, so that you can pass the type to the test kit. */
   implicit def toJava[E, S](machineType: MachineType[E, S]): machines.MachineType[E, S] = machineType.asJava
-
-  /** The intermediate result of `onResult[C]`, which you apply to the result's handler. */
-  final class OnResult[E, S, C] private[MachineType] (private[MachineType] val before: MachineType[E, S])
-
-  /**
-   * Accepts the handler for `onResult[C]`. It is an implicit class so that the compiler infers the
-   * result's type before it checks the handler.
-   */
-  implicit final class OnTypedResult[E, S, C, R](on: OnResult[E, S, C])(implicit isRequest: C <:< machines.Request[R]) {
-    def apply(handler: (S, C, R, Effects[E, S]) => EffectBuilder[E, S])(implicit tag: ClassTag[C]): MachineType[E, S] = {
-      val any: machines.ResultHandler[E, S, machines.Request[R], R] =
-        (state, request, result, effect) => handler(state, request.asInstanceOf[C], result, effect)
-      on.before.forEachCase[C, machines.Request[R]](_.onResult[R, machines.Request[R]](_, any))
-    }
-  }
 }

@@ -19,12 +19,8 @@ import scala.jdk.OptionConverters._
  */
 final class Machines private (val asJava: machines.Machines) {
 
-  /**
-   * Starts a state machine type, with the functions that run its external calls. Call this method
-   * on every node, each time the node starts.
-   */
-  def init[E, S](machineType: MachineType[E, S], calls: ExternalCalls = ExternalCalls.none): MachineSet[E, S] =
-    new MachineSet(asJava.init(machineType.asJava, calls.asJava))
+  /** Starts a state machine type. Call this method on every node, each time the node starts. */
+  def init[E, S](machineType: MachineType[E, S]): MachineSet[E, S] = new MachineSet(asJava.init(machineType.asJava))
 
   /** Lists, retries and discards the failing timers of the type with this name. */
   @ApiMayChange
@@ -56,7 +52,7 @@ object Machines {
  */
 final class ParkedWork private[scaladsl] (val asJava: machines.ParkedWork) {
 
-  /** Lists the work that is currently parked. */
+  /** Lists the timers that are currently parked. */
   def list(): Future[Seq[machines.ParkedWorkItem]] = asJava.list().futureOf(_.asScala.toSeq)
 
   /** Retries a parked timer. The result is false if there is no such timer. */
@@ -64,10 +60,6 @@ final class ParkedWork private[scaladsl] (val asJava: machines.ParkedWork) {
 
   /** Discards a parked timer. The result is false if there is no such timer. */
   def discard(machineId: String, key: String): Future[Boolean] = asJava.discard(machineId, key).futureOf(_.booleanValue)
-
-  /** Removes the pending messages and results to a type that does not exist, and returns their number. */
-  @ApiMayChange
-  def discardMessagesTo(receiver: String): Future[Long] = asJava.discardMessagesTo(receiver).futureOf(_.longValue)
 }
 
 /**

@@ -22,10 +22,6 @@ package object scaladsl {
 
   type Command[S, R] = machines.Command[S, R]
   type Query[S, R] = machines.Query[S, R]
-  type ExternalCall[R] = machines.ExternalCall[R]
-  type CallAttempt = machines.CallAttempt
-  type RequestFailure = machines.RequestFailure
-  type RetryPolicy = machines.RetryPolicy
   type EffectBuilder[E, S] = machines.Effect.Builder[E, S]
   type Effect[E, S, R] = machines.Effect[E, S, R]
   type Effects[E, S] = machines.Effects[E, S]
@@ -146,10 +142,5 @@ package object scaladsl {
       client.Subscriptions.assignmentFromEarliest(partitions: _*)
     def assignmentFromLatest(partitions: TopicPartition*): Subscription =
       client.Subscriptions.assignmentFromLatest(partitions: _*)
-  }
-
-  /** The starting point for a retry policy, as in `RetryPolicy.defaults.withMaxAttempts(5)`. */
-  object RetryPolicy {
-    def defaults: machines.RetryPolicy = machines.RetryPolicy.defaults()
   }
 }

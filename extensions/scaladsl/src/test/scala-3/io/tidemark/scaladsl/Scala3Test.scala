@@ -1,7 +1,8 @@
 package io.tidemark.scaladsl
 
 import io.tidemark.machines.internal.codec.schema.StructuralEquality
-import io.tidemark.machines.internal.{MachineTypeAccess, CodecContext}
+import io.tidemark.machines.internal.MachineTypeAccess
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings
 import io.tidemark.testkit.MachineTestKit
 import java.nio.charset.StandardCharsets.UTF_8
 import org.junit.jupiter.api.Assertions.*
@@ -38,7 +39,7 @@ class Scala3Test:
     .onCommand[Take]((_, take, effect) => effect.persist(take.step).thenReply(_ => Option(1L)))
     .onEvent[Step]((till, step) => till.copy(steps = step :: till.steps))
 
-  private def logicOf(of: MachineType[Step, Till]) = MachineTypeAccess.logicOf[Till](of.asJava, CodecContext(getClass.getClassLoader))
+  private def logicOf(of: MachineType[Step, Till]) = MachineTypeAccess.logicOf[Till](of.asJava, AkkaSerializerBindings(getClass.getClassLoader))
 
   @Test def a_snapshot_stores_enum_cases_by_name_and_opaque_types_as_their_underlying_values(): Unit =
     val stored = logicOf(tills).snapshot(till)

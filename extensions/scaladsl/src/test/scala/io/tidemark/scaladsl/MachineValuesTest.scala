@@ -1,7 +1,8 @@
 package io.tidemark.scaladsl
 
 import io.tidemark.machines.internal.core.model.UnreadablePayloadException
-import io.tidemark.machines.internal.{MachineTypeAccess, CodecContext, MachineTypeLogic}
+import io.tidemark.machines.internal.{MachineTypeAccess, MachineTypeLogic}
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings
 import io.tidemark.machines.internal.reflect.StateFingerprint
 import org.junit.jupiter.api.Assertions._
 import org.junit.jupiter.api.Test
@@ -48,7 +49,7 @@ class MachineValuesTest {
   import MachineValuesTest._
 
   private def logicOf(of: MachineType[Any, Any]): MachineTypeLogic[Any] =
-    MachineTypeAccess.logicOf[Any](of.asJava, new CodecContext(getClass.getClassLoader))
+    MachineTypeAccess.logicOf[Any](of.asJava, new AkkaSerializerBindings(getClass.getClassLoader))
 
   private def typeOf(empty: Any) = MachineType[Any, Any]("test", empty)
 

@@ -5,7 +5,6 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
 import akka.annotation.ApiMayChange;
 import io.tidemark.machines.Command;
-import io.tidemark.machines.ExternalCalls;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Query;
 import io.tidemark.testkit.internal.simulation.MachineSimulationRunner;
@@ -18,7 +17,6 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.Random;
 import java.util.Set;
 import java.util.SortedMap;
@@ -42,9 +40,9 @@ import org.jspecify.annotations.Nullable;
  * assertTrue(kit.state(ORDER, "order-1").isExpired());
  * }</pre>
  *
- * <p>A kit from {@link #of} runs one or more state machine types, including their messages and
- * external calls. It is not thread-safe, and its {@code with} methods modify it. Its methods throw
- * an {@link IllegalArgumentException} for a type that was not passed to {@code of}.
+ * <p>A kit from {@link #of} runs one or more state machine types, including their timers. It is not
+ * thread-safe, and its {@code with} methods modify it. Its methods throw an {@link
+ * IllegalArgumentException} for a type that was not passed to {@code of}.
  *
  * <p>The static {@code simulate} methods test a single type with random commands. They perform
  * 1,000 runs by default, each with its own random seed. A run sends 30 commands to one state
@@ -75,7 +73,6 @@ public final class MachineTestKit {
 
   private final List<MachineType<?, ?>> types;
   private final List<Map.Entry<String, Predicate<MachineTestKit>>> rules = new ArrayList<>();
-  private ExternalCalls externalCallStubs = ExternalCalls.none();
   private int seedCount = 100;
   private @Nullable ActorSystem<?> serializationSystem;
 
@@ -90,7 +87,7 @@ public final class MachineTestKit {
    * Creates a kit in which all state machines have their empty state. Faults are injected only by
    * {@link #simulate(BiConsumer)}.
    *
-   * @param types the types under test, including all types to which they send messages
+   * @param types the types under test
    * @throws IllegalArgumentException if no type is given, or two types have the same name
    */
   public static MachineTestKit of(MachineType<?, ?>... types) {
@@ -100,16 +97,6 @@ public final class MachineTestKit {
           "types = " + names + "; allowed: at least one, with different names");
     }
     return new MachineTestKit(List.of(types));
-  }
-
-  /**
-   * Sets the stubs that perform the external calls of all types from now on. Stubs run on the
-   * test's thread, and the kit does not wait for other threads. Return a completed stage, or a
-   * stage that the test completes itself. Their retry policies apply in virtual time.
-   */
-  public MachineTestKit withExternalCalls(ExternalCalls stubs) {
-    externalCallStubs = Objects.requireNonNull(stubs, "stubs");
-    return this;
   }
 
   /**
@@ -146,8 +133,7 @@ public final class MachineTestKit {
   }
 
   /**
-   * Runs a command and returns its reply, which is null only if the handler replied with null. The
-   * command's messages and external calls may remain pending until you call {@link #settle}.
+   * Runs a command and returns its reply, which is null only if the handler replied with null.
    *
    * @throws AssertionError if the command fails; the kit remains usable
    */
@@ -176,25 +162,19 @@ public final class MachineTestKit {
   }
 
   /**
-   * Runs all pending commands, messages and external calls, and everything that they cause. This
-   * takes only milliseconds of virtual time, so an external call that fails or hangs remains
-   * pending. Within a simulation, however, time jumps ahead while calls are pending.
+   * Waits for the commands that were sent with {@link #tell}, runs the timers that are due, and
+   * then checks the rules. This takes only milliseconds of virtual time.
    *
-   * @return true if only timers remain. The rules are checked only in that case
-   * @throws AssertionError if a rule is violated, a timer or message fails and is parked (set aside
-   *     for a later retry), or messages cause further messages without end
+   * @throws AssertionError if a rule is violated, a timer fails and is parked (set aside for a
+   *     later retry), or timers without a delay start further timers without end
    */
-  public boolean settle() {
-    boolean isSettled = ensureStarted().settle();
-    if (isSettled) {
-      checkRules();
-    }
-    return isSettled;
+  public void settle() {
+    ensureStarted().runUntilIdle();
+    checkRules();
   }
 
   /**
-   * Advances virtual time. Meanwhile, timers fire in order, external calls are retried, and
-   * messages are delivered.
+   * Advances virtual time. Meanwhile, timers fire in order.
    *
    * @throws IllegalArgumentException if the duration is negative, or the total exceeds 100 years
    */
@@ -227,13 +207,12 @@ public final class MachineTestKit {
 
   /**
    * Runs a scenario once per seed while injecting faults. Nodes crash and are isolated, and time
-   * jumps to the next timer. External calls are delayed and repeated, and their results get lost.
-   * After the scenario, the remaining work and timers run, and then all rules must hold.
+   * jumps to the next timer. After the scenario, the remaining commands and timers run, and then
+   * all rules must hold.
    *
-   * @param scenario receives a new kit with this kit's stubs and rules, and the only source of
-   *     randomness that it may use. Create stateful stubs inside the scenario
-   * @throws AssertionError with the seed and its steps, if a run fails or an external call never
-   *     finishes
+   * @param scenario receives a new kit with this kit's rules, and the only source of randomness
+   *     that it may use
+   * @throws AssertionError with the seed and its steps, if a run fails
    * @throws IllegalStateException if this kit's own state machines have already been used
    */
   public void simulate(BiConsumer<MachineTestKit, Random> scenario) {
@@ -243,9 +222,9 @@ public final class MachineTestKit {
         "Machine types " + types.stream().map(MachineType::name).toList(),
         seedCount,
         (time, seed) -> {
-          MachineTestKit kit = new MachineTestKit(types).withExternalCalls(externalCallStubs);
+          MachineTestKit kit = new MachineTestKit(types);
           kit.rules.addAll(rules);
-          kit.application = factory.apply(time, () -> kit.externalCallStubs);
+          kit.application = factory.apply(time);
           scenario.accept(kit, time.random);
           requireNotStarted("in a scenario, use the kit that it gets");
           kit.ensureStarted().finish();
@@ -258,13 +237,12 @@ public final class MachineTestKit {
    * control.
    *
    * <p>The kit runs the scenario and the work that it leaves pending. It records the commands,
-   * queries, replies, events, states, timers, messages, external calls, results and failures of all
-   * its types. It then reads the samples that are already in the file with the current code, and
-   * appends a type's new samples if they contain a new version or class.
+   * queries, replies, events, states and timers of all its types. It then reads the samples that
+   * are already in the file with the current code, and appends a type's new samples if they contain
+   * a new version or class.
    *
    * @param file is created if it does not exist
-   * @param scenario receives this kit, and should cause every class of event, call and result. When
-   *     it ends, the kit needs a stub for each class of external call in the file
+   * @param scenario receives this kit, and should cause every class of event
    * @throws AssertionError if a sample is unreadable, its events lead to a different state, its
    *     query has a different reply, or the empty state has changed without a schema change
    * @throws IllegalStateException if the kit's state machines have already been used
@@ -297,8 +275,7 @@ public final class MachineTestKit {
   private ModelApplication ensureStarted() {
     if (application == null) {
       application =
-          ModelApplication.factory(types, serializationSystem)
-              .apply(VirtualTime.withoutFaults(), () -> externalCallStubs);
+          ModelApplication.factory(types, serializationSystem).apply(VirtualTime.withoutFaults());
     }
     return application;
   }

@@ -9,9 +9,9 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.protocol.OperationKind;
 import io.tidemark.machines.Command;
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeAccess;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.recipes.internal.LockClaim;
 import io.tidemark.recipes.internal.LockClaim.Phase;
@@ -37,7 +37,7 @@ class LockSimulationTest {
   private static final long RENEW_NANOS = MILLISECONDS.toNanos(100);
   private static final MachineTypeLogic<?> LOGIC =
       MachineTypeAccess.logicOf(
-          LockMachine.TYPE, new CodecContext(LockMachine.class.getClassLoader()));
+          LockMachine.TYPE, new AkkaSerializerBindings(LockMachine.class.getClassLoader()));
 
   @Test
   @Tag("long")

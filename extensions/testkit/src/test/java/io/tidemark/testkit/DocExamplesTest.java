@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -31,7 +32,6 @@ class DocExamplesTest {
     "how-to/topics.md, OperatingExamplesTest, 4",
     "reference/node.md, OperatingExamplesTest, 3",
     "how-to/producing.md, ProducingExamplesTest, 8",
-    "how-to/repairing-workflows.md, RepairableOrders, 2",
     "how-to/transactions.md, TransactionsExamplesTest, 2",
     "how-to/state-machines.md, StateMachinesExamplesTest, 6",
     "how-to/recipes.md, StateMachinesExamplesTest, 4",
@@ -59,30 +59,17 @@ class DocExamplesTest {
         example -> assertTrue(source.contains(example), test + " does not have: " + example));
   }
 
-  @ParameterizedTest
-  @CsvSource({
-    "scala.md, examples/scala/src",
-    "saga-recipes.md, extensions/testkit/src/test/java/io/tidemark/sagas",
-    "messages-and-calls.md, examples/checkout/src extensions/testkit/src/test/java/io/tidemark/sagas"
-  })
-  void every_code_example_of_a_guide_appears_in_its_example_project(String name, String project)
-      throws IOException {
+  @Test
+  void every_code_example_of_the_scala_guide_appears_in_its_example_project() throws IOException {
     StringBuilder all = new StringBuilder();
-    for (String directory : project.split(" ")) {
-      try (Stream<Path> files = Files.walk(ProjectTree.path(directory))) {
-        for (Path file : files.filter(Files::isRegularFile).toList()) {
-          all.append(lines(Files.readString(file))).append('\n');
-        }
+    try (Stream<Path> files = Files.walk(ProjectTree.path("examples/scala/src"))) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        all.append(lines(Files.readString(file))).append('\n');
       }
     }
-    String page = ProjectTree.read("docs/how-to/" + name);
+    String page = ProjectTree.read("docs/how-to/scala.md");
 
-    List<String> examples =
-        (name.equals("scala.md") ? SCALA : JAVA)
-            .matcher(page)
-            .results()
-            .map(it -> lines(it.group(1)))
-            .toList();
+    List<String> examples = SCALA.matcher(page).results().map(it -> lines(it.group(1))).toList();
 
     assertThat(examples.size())
         .as("the page has " + examples.size() + " examples")
@@ -90,7 +77,7 @@ class DocExamplesTest {
     examples.forEach(
         it ->
             assertThat(all.indexOf(it))
-                .as(project + " does not have: " + it)
+                .as("the example does not have: " + it)
                 .isGreaterThanOrEqualTo(0));
   }
 

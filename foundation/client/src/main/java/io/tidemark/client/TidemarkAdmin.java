@@ -26,7 +26,6 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;
 import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.QuorumDescribed;
-import io.tidemark.internal.protocol.controller.ControllerResponse.RemovalAllowed;
 import io.tidemark.internal.protocol.controller.ControllerResponse.TopicConfigs;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.BrokerMessage.AskController;
@@ -137,37 +136,22 @@ public final class TidemarkAdmin {
 
   /**
    * Deletes all state machines of a type, including their events and timers. This requires the
-   * {@code READ} and {@code DELETE} permissions on the type's topic. If the type is started again,
-   * it is empty, and its revisions continue above all earlier revisions.
+   * {@code DELETE} permission on the type's topic. If the type is started again, it is empty, and
+   * its revisions continue above all earlier revisions.
    *
    * <p>Fails as long as any registered node has started the type, even if that node is down. First
    * deploy a release without the type. The type that implements locks cannot be removed.
-   *
-   * <p>Also fails while the type has parked messages, or undelivered messages or results for other
-   * types. To find them, this method reads the type's whole log, and fails with {@link
-   * ReadException} if a partition cannot be read.
    *
    * @param type the type's name, or {@code map.NAME} for a replicated map
    */
   public CompletionStage<Done> removeMachineType(String type) {
     return pool.deliver(
         describeTopic(TopicName.MACHINES + type)
-            .thenCompose(topic -> checkAndRemoveMachineType(type, topic)));
-  }
-
-  private CompletionStage<Done> checkAndRemoveMachineType(String type, TopicDescription topic) {
-    return metadata
-        .sendOrFail(
-            topic.topic(), new ControllerRequest.CheckMachineTypeRemoval(type, topic.topicId()))
-        .thenCompose(
-            allowed -> {
-              var removal =
-                  new ControllerRequest.RemoveMachineType(
-                      type, topic.topicId(), ((RemovalAllowed) allowed).formerHosts());
-              return new MachineTypeRemovalCheck(readers, type, topic)
-                  .run()
-                  .thenCompose(done -> sendChange(topic.topic(), removal));
-            });
+            .thenCompose(
+                topic ->
+                    sendChange(
+                        topic.topic(),
+                        new ControllerRequest.RemoveMachineType(type, topic.topicId()))));
   }
 
   /**

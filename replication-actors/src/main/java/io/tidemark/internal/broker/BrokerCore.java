@@ -164,7 +164,7 @@ public final class BrokerCore {
     } else if (input instanceof BrokerInput.ClockRead reading) {
       handleClockReading(reading.wallClockMs(), nowNanos, effects);
     } else if (input instanceof BrokerInput.StandbysLoaded standbys) {
-      lifecycle.setStandbyStatus(standbys.partitions(), standbys.withExternalCalls());
+      lifecycle.setLoadedStandbys(standbys.partitions());
     } else if (input instanceof BrokerInput.ShutdownRequested) {
       beginControlledShutdown(nowNanos, effects);
     } else if (input instanceof BrokerInput.ForwardRequested received) {

@@ -87,10 +87,6 @@ public sealed interface BrokerInput {
   /** The periodic timer has fired. {@code BrokerCore.nanosUntilNextTick} gives the interval. */
   record TimePassed() implements BrokerInput {}
 
-  /**
-   * All partitions whose hot standbys on this broker could lead at once, and all that may be
-   * running external calls.
-   */
-  record StandbysLoaded(List<PartitionId> partitions, List<PartitionId> withExternalCalls)
-      implements BrokerInput {}
+  /** All partitions whose hot standbys on this broker could lead at once. */
+  record StandbysLoaded(List<PartitionId> partitions) implements BrokerInput {}
 }

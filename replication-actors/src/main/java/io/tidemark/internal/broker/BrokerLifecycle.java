@@ -39,8 +39,6 @@ final class BrokerLifecycle {
    */
   private static final int MAX_LOADED_STANDBYS = 2_000;
 
-  private static final int MAX_PARTITIONS_WITH_CALLS = 500;
-
   private static final long REQUEST_TIMEOUT_NANOS = SECONDS.toNanos(1);
   private static final long RETRY_BACKOFF_NANOS = MILLISECONDS.toNanos(100);
 
@@ -64,7 +62,6 @@ final class BrokerLifecycle {
   private long brokerEpoch = -1;
   private boolean isShutdownRequested;
   private List<PartitionId> loadedStandbys = List.of();
-  private List<PartitionId> partitionsWithCalls = List.of();
 
   BrokerLifecycle(RegisterBroker registration, RequestIdGenerator requestIds) {
     this.registration = registration;
@@ -94,17 +91,12 @@ final class BrokerLifecycle {
             metadataOffset,
             phase == Phase.SHUTTING_DOWN,
             loadedStandbys,
-            clock.readingForHeartbeat(nowNanos),
-            partitionsWithCalls);
+            clock.readingForHeartbeat(nowNanos));
     return Optional.of(new OutgoingRequest(attemptId, heartbeat));
   }
 
-  /**
-   * Sets the partitions that the next heartbeats list: those whose standbys are ready to lead, and
-   * those that may be running external calls.
-   */
-  void setStandbyStatus(Collection<PartitionId> standbys, Collection<PartitionId> withCalls) {
-    partitionsWithCalls = withCalls.stream().limit(MAX_PARTITIONS_WITH_CALLS).toList();
+  /** Sets the partitions whose standbys are ready to lead, which the next heartbeats list. */
+  void setLoadedStandbys(Collection<PartitionId> standbys) {
     loadedStandbys = standbys.stream().limit(MAX_LOADED_STANDBYS).toList();
   }
 

@@ -50,8 +50,8 @@ public record BackupsImage(
   }
 
   /**
-   * Returns whether a restore has paused the application's timers, external calls, jobs and leader
-   * elections. The original cluster may still be running them.
+   * Returns whether a restore has paused the application's timers, jobs and leader elections. The
+   * original cluster may still be running them.
    */
   public boolean pausesSideEffects() {
     return isClosedForRestore() || origin.paused();

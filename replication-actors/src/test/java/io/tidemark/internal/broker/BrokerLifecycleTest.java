@@ -73,8 +73,7 @@ class BrokerLifecycleTest {
             /* metadataOffset= */ 7,
             /* wantShutdown= */ false,
             /* loaded= */ List.of(),
-            ClockReading.NONE,
-            /* calling= */ List.of()),
+            ClockReading.NONE),
         nextRequest(0).request());
     assertEquals(Phase.ALIVE, broker.phase());
   }
@@ -158,8 +157,7 @@ class BrokerLifecycleTest {
             /* metadataOffset= */ 7,
             /* wantShutdown= */ true,
             /* loaded= */ List.of(),
-            ClockReading.NONE,
-            /* calling= */ List.of()),
+            ClockReading.NONE),
         wanting.request());
     assertEquals(Phase.SHUTTING_DOWN, broker.phase());
     respond(

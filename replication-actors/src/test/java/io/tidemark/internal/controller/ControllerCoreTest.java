@@ -450,8 +450,7 @@ class ControllerCoreTest {
         offset,
         /* wantShutdown= */ false,
         /* loaded= */ List.of(),
-        ClockReading.NONE,
-        /* calling= */ List.of());
+        ClockReading.NONE);
   }
 
   private static HeartbeatAnswered heartbeatResponse(boolean fenced, boolean mayStop) {

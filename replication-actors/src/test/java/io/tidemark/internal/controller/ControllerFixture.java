@@ -397,8 +397,7 @@ public final class ControllerFixture {
                 image.nextOffset(),
                 /* wantShutdown= */ false,
                 /* loaded= */ List.of(),
-                ClockReading.NONE,
-                /* calling= */ List.of()));
+                ClockReading.NONE));
   }
 
   public HeartbeatAnswered requestShutdown(int id) {
@@ -410,8 +409,7 @@ public final class ControllerFixture {
                 image.nextOffset(),
                 /* wantShutdown= */ true,
                 /* loaded= */ List.of(),
-                ClockReading.NONE,
-                /* calling= */ List.of()));
+                ClockReading.NONE));
   }
 
   public void reportCrash(int id) {

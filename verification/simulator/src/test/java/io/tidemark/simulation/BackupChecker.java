@@ -78,9 +78,9 @@ public final class BackupChecker implements Workload {
   }
 
   BackupSettings settings() {
-    // Failed transfers are retried for seconds after the load ends. A backup taken under load must
+    // Failed timers are retried for seconds after the load ends. A backup taken under load must
     // outlast that.
-    long retentionMs = sim.mix.has(SimulationFeature.TRANSFERS) ? 6_000 : 1_500;
+    long retentionMs = sim.mix.has(SimulationFeature.LISTS) ? 6_000 : 1_500;
     return new BackupSettings(
         sim.mix.has(SimulationFeature.BACKUP),
         /* intervalMs= */ 300,

@@ -14,7 +14,6 @@ import io.tidemark.internal.stream.StreamIndex;
 import io.tidemark.machines.internal.core.MachineHost;
 import io.tidemark.machines.internal.core.idempotency.IdempotencyKeyRecord;
 import io.tidemark.machines.internal.core.lists.ListRecord;
-import io.tidemark.machines.internal.core.messaging.ParkedMessages;
 import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.TimerRecord;
 import io.tidemark.simulation.engine.InvariantViolation;
@@ -108,17 +107,8 @@ final class CheckpointChecker {
     }
     if (state instanceof MachineHost<?> machines) {
       facts.put("the number of state machines", machines.parts.store.size());
-      // A leader forgets messages before its log does, so TransferChecker checks the pending ones.
       for (String path :
-          List.of(
-              "acceptedIds.lastBySender",
-              "timers.index.size",
-              "timers.callsAndResults",
-              "timers.calls.size",
-              "timers.calls.origins",
-              "parkedMessages.size",
-              "store.empty.byOffset",
-              "store.empty.ofDeleted")) {
+          List.of("timers.index.size", "store.empty.byOffset", "store.empty.ofDeleted")) {
         facts.put(path, field(machines.parts, path));
       }
     }
@@ -130,8 +120,6 @@ final class CheckpointChecker {
       case 0 -> state.parts.store.lastOffset(MachineRecords.decodeUtf8(record.key()));
       case TimerRecord.KIND ->
           ((StreamIndex) field(state, "parts.timers.index")).get(record.key()).offset();
-      case ParkedMessages.KIND ->
-          ((StreamIndex) field(state, "parts.parkedMessages.queues")).get(record.key());
       case ListRecord.KIND -> {
         ListRecord entry = ListRecord.of(record);
         Object list = ((Map<?, ?>) field(state, "parts.lists.stored")).get(entry.listName());

@@ -215,8 +215,8 @@ public record ClusterTopology(
     if (mix.has(SimulationFeature.MACHINES)) {
       topics.add(topicWithStandbys(MachineChecker.TOPIC, mix, random));
     }
-    if (mix.has(SimulationFeature.TRANSFERS)) {
-      TransferChecker.TOPICS.forEach(it -> topics.add(topicWithStandbys(it, mix, random)));
+    if (mix.has(SimulationFeature.LISTS)) {
+      topics.add(topicWithStandbys(AccountChecker.TOPIC, mix, random));
     }
     if (mix.has(SimulationFeature.JOURNAL)) {
       topics.add(topicWithStandbys(TopicName.JOURNAL, mix, random));

@@ -105,8 +105,7 @@ final class InvalidRequestClient {
         metadataOffset,
         /* wantShutdown= */ false,
         /* loaded= */ List.of(),
-        ClockReading.NONE,
-        /* calling= */ List.of());
+        ClockReading.NONE);
   }
 
   private static RegisterBroker registrationWithInvalidPort(int broker, UUID id) {

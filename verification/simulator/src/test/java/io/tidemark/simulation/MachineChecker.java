@@ -142,7 +142,7 @@ public final class MachineChecker implements Workload {
     MachineSettings own = settings.withVersion(versions.getOrDefault(node.id, 1));
     return topic.equals(TOPIC)
         ? new CommandRecordingMachine(own, () -> totalHandlerNanos += handlerNanos)
-        : new AccountMachine(topic.substring(TopicName.MACHINES.length()), own, node);
+        : new AccountMachine(own, node);
   }
 
   public void fetchOneBatchAtATime() {

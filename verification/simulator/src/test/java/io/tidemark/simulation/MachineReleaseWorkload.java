@@ -54,7 +54,7 @@ final class MachineReleaseWorkload implements Workload {
     sim.machines.versions.put(node.id, 2);
     if (node.isUp()) {
       node.broker().restartStandbys(MachineChecker.TOPIC);
-      TransferChecker.TOPICS.forEach(node.broker()::restartStandbys);
+      node.broker().restartStandbys(AccountChecker.TOPIC);
     }
   }
 

@@ -110,7 +110,7 @@ public record RestoredCluster(
     // This cluster's clocks are behind. Revisions bear that only after the first loss of a month.
     sim.machines.revisions.putAll(source.machines.revisions);
     sim.machines.revisions.values().removeIf(it -> it > 1_000 * SimulatedWallClocks.DAY_MS);
-    sim.transfers.inherit(source.transfers);
+    sim.accounts.inherit(source.accounts);
     sim.journal.nextName = source.journal.nextName;
     sim.compaction.inherit(source.compaction);
     sim.transactions.inherit(source.transactions, moment.committed());
@@ -140,10 +140,9 @@ public record RestoredCluster(
         && !sim.journal.history(0).writesIn(0, Long.MAX_VALUE).isEmpty()) {
       sim.coverage.count("journal-restored");
     }
-    if (sim.mix.has(SimulationFeature.TRANSFERS)
-        && !sim.transfers.history().pendingWork().isEmpty()) {
-      sim.coverage.count("transfers-restored");
-      // Meanwhile, the leaders run and must make no external calls.
+    if (sim.mix.has(SimulationFeature.LISTS) && !sim.accounts.pendingTimers().isEmpty()) {
+      sim.coverage.count("timers-restored");
+      // Meanwhile, the leaders run and must fire no timers.
       finishLater(sim);
     } else {
       finish(sim);

@@ -114,7 +114,7 @@ public final class SimulatedBroker {
             TwoFeatureLevels.TABLE);
     this.standbySet = new StandbySet(node.id, core.incarnation());
     standbySet.hostTopic(MachineChecker.TOPIC);
-    TransferChecker.TOPICS.forEach(standbySet::hostTopic);
+    standbySet.hostTopic(AccountChecker.TOPIC);
     standbySet.hostTopic(TopicName.JOURNAL);
     this.coordinators = new SimulatedCoordinatorRuntime(this);
     this.leaseHolder = sim.leases.newLeaseHolder(this);
@@ -129,9 +129,7 @@ public final class SimulatedBroker {
 
   private void tick() {
     repairs.scrub();
-    handle(
-        new BrokerInput.StandbysLoaded(
-            standbySet.loadedPartitions(node.clock()), standbySet.partitionsWithExternalCalls()));
+    handle(new BrokerInput.StandbysLoaded(standbySet.loadedPartitions(node.clock())));
     handle(node.checkDisk());
     handle(new BrokerInput.ClockRead(sim.clocks.localTimeMs(node)));
     handle(new BrokerInput.TimePassed());

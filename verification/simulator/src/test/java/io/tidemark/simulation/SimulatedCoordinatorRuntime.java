@@ -118,16 +118,6 @@ public final class SimulatedCoordinatorRuntime {
             send.broker(),
             interceptor.apply(send.request()),
             response -> handleResponse(send.requestId(), response));
-      } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
-        launch
-            .work()
-            .accept(
-                it ->
-                    node.after(
-                        1,
-                        Kind.LOCAL,
-                        "a posted task",
-                        () -> handleResponse(launch.requestId(), it)));
       } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
         // The time that the handlers have taken passes here.
         node.after(

@@ -99,7 +99,7 @@ public final class Simulation {
 
   private final Setup setup;
   public final MachineChecker machines = new MachineChecker(this);
-  public final TransferChecker transfers = new TransferChecker(this);
+  public final AccountChecker accounts = new AccountChecker(this);
   public final JournalChecker journal = new JournalChecker(this);
 
   /**
@@ -164,7 +164,7 @@ public final class Simulation {
     add(SimulationFeature.RECORDS, new TopicWorkload(this));
     add(SimulationFeature.TRANSACTIONS, transactions);
     add(SimulationFeature.MACHINES, machines);
-    add(SimulationFeature.TRANSFERS, transfers);
+    add(SimulationFeature.LISTS, accounts);
     add(SimulationFeature.RELEASES, new MachineReleaseWorkload(this));
     add(SimulationFeature.JOURNAL, journal);
     if (mix.rewritesLogs()) {

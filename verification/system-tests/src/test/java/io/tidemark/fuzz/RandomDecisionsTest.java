@@ -140,13 +140,7 @@ class RandomDecisionsTest {
             (id, it) ->
                 sendToController(
                     new ControllerRequest.Heartbeat(
-                        id,
-                        it.epoch(),
-                        image.nextOffset(),
-                        false,
-                        List.of(),
-                        ClockReading.NONE,
-                        /* calling= */ List.of())));
+                        id, it.epoch(), image.nextOffset(), false, List.of(), ClockReading.NONE)));
   }
 
   private Response sendToController(ControllerRequest request) {

@@ -62,7 +62,7 @@ class ValueCostTest {
       new ValueCodec.Factory(
           "the fuzzer",
           SchemaHistory.NONE,
-          new AkkaSerializerBindings(null, ValueCostTest.class.getClassLoader()));
+          new AkkaSerializerBindings(ValueCostTest.class.getClassLoader()));
 
   private static final ValueCodec CALLS =
       CODECS.forCommandsAndQueries(

@@ -18,7 +18,7 @@ final class CommandOverview {
 
       Inspect data:
         partition            Draw the logs of a partition's replicas, with their lag.
-        machine              Show a state machine, or retry or discard parked work.
+        machine              Show a state machine, or retry or discard a failed timer.
         history              Print the events and the durable state of an entity.
         log                  List, dump or verify the logs in a storage directory.
 

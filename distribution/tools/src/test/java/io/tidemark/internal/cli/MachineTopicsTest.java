@@ -16,16 +16,12 @@ import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
-import io.tidemark.cluster.internal.hosting.Services;
-import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineException;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
-import io.tidemark.machines.Query;
-import io.tidemark.machines.internal.core.MachinesStatus;
 import io.tidemark.management.TidemarkDashboard;
 import io.tidemark.recipes.FencedLock;
 import io.tidemark.recipes.Locks;
@@ -52,12 +48,6 @@ class MachineTopicsTest {
   record Add() implements Command<Long, Long> {}
 
   record Added() {}
-
-  record Request(boolean triggersBug) implements Command<Long, Long> {}
-
-  record Forward(String to, Request request) implements Command<Long, Long> {}
-
-  record Count() implements Query<Long, Long> {}
 
   private static MachineType<Added, Long> counter(String name) {
     return MachineType.<Added, Long>of(name, 0L)
@@ -205,73 +195,15 @@ class MachineTopicsTest {
     assertThat(join(again.putIfAbsent("k", "Cem")).orElseThrow()).isGreaterThan(revision);
   }
 
-  private static MachineType<Added, Long> forwarderTo(MachineType<Added, Long> receiver) {
-    return counter("sender")
-        .onCommand(
-            Forward.class,
-            (count, it, effect) ->
-                effect.none().send(receiver, it.to(), it.request()).thenReply(after -> after))
-        .onResult(Request.class, (count, request, reply, effect) -> effect.persist(new Added()))
-        .onQuery(Count.class, (count, it) -> count);
-  }
-
-  private static MachineType<Added, Long> receiver(boolean hasBug) {
-    return counter("receiver")
-        .onCommand(
-            Request.class,
-            (count, it, effect) -> {
-              if (hasBug && it.triggersBug()) {
-                throw new IllegalStateException("a bug");
-              }
-              return effect.persist(new Added()).thenReply(after -> after);
-            })
-        .onQuery(Count.class, (count, it) -> count);
-  }
-
-  private static void awaitCount(MachineSet<?, Long> set, String id, long count) {
-    await()
-        .atMost(Duration.ofMinutes(2))
-        .until(() -> join(set.refFor(id).ask(new Count())) == count);
-  }
-
-  private static boolean hasDeliveredAll(MachineType<?, ?> type) {
-    return Services.of(Node.of(TIDEMARK.node(1))).standbys().status().stream()
-        .filter(standby -> standby.leads() && standby.topic().equals(type.topic()))
-        .anyMatch(standby -> ((MachinesStatus) standby.state()).messages().pending() == 0);
-  }
-
-  private static void assertRemovalRejected(String reason) {
-    TIDEMARK.awaitReady(1);
-    assertThatThrownBy(() -> join(TIDEMARK.client().admin().removeMachineType("receiver")))
-        .hasMessageContaining(reason);
-  }
-
   @Test
-  void
-      removing_a_state_machine_type_is_rejected_while_it_runs_or_has_parked_messages_or_undelivered_results() {
-    var sender = forwarderTo(receiver(false));
-    machines().init(receiver(true));
-    var senders = machines().init(sender);
-    join(senders.refFor("s").ask(new Forward("parks", new Request(true))));
-    // Both messages use one channel, so the second result shows that the first message is parked.
-    join(senders.refFor("s").ask(new Forward("answers", new Request(false))));
-    awaitCount(senders, "s", 1);
-    restart();
-    assertRemovalRejected("parked messages");
-    assertNotEquals(0, run("remove-machine-type", "receiver"));
+  void removing_a_state_machine_type_is_rejected_until_no_node_runs_it() {
+    join(machines().init(counter("retired")).refFor("m").ask(new Add()));
+    assertThatThrownBy(() -> join(TIDEMARK.client().admin().removeMachineType("retired")))
+        .hasMessageContaining("have started it");
 
-    awaitCount(machines().init(receiver(false)), "parks", 1);
-    assertRemovalRejected("have started it");
-    restart();
-    assertRemovalRejected("undelivered messages or results for type 'sender'");
-
-    machines().init(receiver(false));
-    awaitCount(machines().init(sender), "s", 2);
-    await().atMost(Duration.ofMinutes(1)).until(() -> hasDeliveredAll(receiver(false)));
-    join(TIDEMARK.client().admin().compact(receiver(false).topic()));
     restart();
     TIDEMARK.awaitReady(1);
-    assertEquals(0, run("remove-machine-type", "receiver"));
+    assertEquals(0, run("remove-machine-type", "retired"));
   }
 
   @Test

@@ -11,14 +11,12 @@ import org.pcollections.PVector;
 import org.pcollections.TreePVector;
 
 /**
- * A bank account as a state machine, which adds a line to its statement whenever a transfer is
- * sent, received or confirmed, and whenever one of its timers fires. It is deliberately not
- * idempotent, so a command, message or timer that runs twice shows up as a duplicate line.
+ * A bank account as a state machine, which adds a line to its statement for each deposit, and
+ * whenever one of its timers fires. It is deliberately not idempotent, so a command or timer that
+ * runs twice shows up as a duplicate line.
  */
 record Account(long balance, PVector<String> lines) {
-  record Transfer(long id, String to, long amount) implements Command<Account, Done> {}
-
-  record Credit(long id, long amount) implements Command<Account, Done> {}
+  record Deposit(long id, long amount) implements Command<Account, Done> {}
 
   record Remind(String what, long id) implements Command<Account, Done> {}
 
@@ -29,10 +27,9 @@ record Account(long balance, PVector<String> lines) {
   static final MachineType<Booked, Account> TYPE =
       MachineType.<Booked, Account>of("account", new Account(0, TreePVector.empty()))
           .onCommand(
-              Transfer.class,
+              Deposit.class,
               (account, command, effects) ->
-                  book(effects, "sent", command.id, -command.amount)
-                      .send(Account.TYPE, command.to, new Credit(command.id, command.amount))
+                  book(effects, "deposited", command.id, command.amount)
                       .startTimer(
                           "settle-" + command.id,
                           new Remind("settled", command.id),
@@ -42,14 +39,6 @@ record Account(long balance, PVector<String> lines) {
                           new Remind("idle", command.id),
                           effects.now().plus(Duration.ofDays(1)))
                       .thenReply(after -> Done.done()))
-          .onCommand(
-              Credit.class,
-              (account, command, effects) ->
-                  book(effects, "received", command.id, command.amount)
-                      .thenReply(after -> Done.done()))
-          .onResult(
-              Credit.class,
-              (account, command, done, effects) -> book(effects, "confirmed", command.id, 0))
           .onCommand(
               Remind.class,
               (account, command, effects) ->

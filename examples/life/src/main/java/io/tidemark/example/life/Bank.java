@@ -101,15 +101,14 @@ public final class Bank {
   }
 
   /**
-   * Runs the named operation, such as {@code TRANSFER}, and returns its reply. The ID selects the
-   * customer, and for a transfer also the receiver and the amount.
+   * Runs the named operation, such as {@code DEPOSIT}, and returns its reply. The ID selects the
+   * customer, and for a deposit also the amount.
    */
   private CompletionStage<?> run(String request, long id) {
     String name = "c" + id % CUSTOMERS;
     var customer = sharding.entityRefFor(Customer.TYPE, name);
     return switch (request) {
-      case "TRANSFER" ->
-          accounts.refFor(name).ask(new Account.Transfer(id, "c" + id / CUSTOMERS % CUSTOMERS, id));
+      case "DEPOSIT" -> accounts.refFor(name).ask(new Account.Deposit(id, id));
       case "NOTE" -> note(customer, id);
       case "LOCK" -> nextToken();
       case "statement" -> accounts.refFor(name).ask(new Account.Statement());

@@ -103,8 +103,8 @@ final class Audit {
   }
 
   /**
-   * Fails immediately if a line is lost or duplicated. Waits for the lines that messages, timers,
-   * and the reader of events write asynchronously.
+   * Fails immediately if a line is lost or duplicated. Waits for the lines that timers and the
+   * reader of events write asynchronously.
    */
   void checkBooks() throws InterruptedException {
     Set<String> awaited = ledger.completed(checkedBooks());

@@ -49,9 +49,7 @@ final class Client {
       List<String> statement = read("statement", customer);
       List<String> lines = statement.subList(1, statement.size());
       assertEquals(
-          sum(lines, "received") - sum(lines, "sent"),
-          Long.parseLong(statement.get(0)),
-          "balance " + customer);
+          sum(lines, "deposited"), Long.parseLong(statement.get(0)), "balance " + customer);
       books.addAll(lines);
       books.addAll(read("notes", customer));
     }

@@ -15,7 +15,7 @@ class LedgerTest {
 
   @Test
   void the_check_fails_if_an_acknowledged_write_is_missing_or_duplicated() {
-    String line = "sent " + acknowledged(WriteKind.TRANSFER, "Done");
+    String line = "deposited " + acknowledged(WriteKind.DEPOSIT, "Done");
     assertFails("Lost", () -> check());
     assertFails("Doubled", () -> check(line, line));
     check(line);
@@ -31,10 +31,10 @@ class LedgerTest {
 
   @Test
   void the_check_fails_if_a_rejected_write_took_effect_or_a_timer_fired_early() {
-    long id = ledger.begin(WriteKind.TRANSFER);
+    long id = ledger.begin(WriteKind.DEPOSIT);
     assertFails("Refused", () -> check("idle " + id));
     ledger.refuse(id);
-    assertFails("Refused", () -> check("sent " + id));
+    assertFails("Refused", () -> check("deposited " + id));
   }
 
   @Test
@@ -55,10 +55,10 @@ class LedgerTest {
   @Test
   void
       a_restore_may_lose_only_a_suffix_of_the_writes_after_the_backup_and_lost_writes_must_not_reappear() {
-    String first = "sent " + acknowledged(WriteKind.TRANSFER, "Done");
+    String first = "deposited " + acknowledged(WriteKind.DEPOSIT, "Done");
     long backup = ledger.now();
     String second = "noted " + acknowledged(WriteKind.NOTE, "Done");
-    String third = "sent " + acknowledged(WriteKind.TRANSFER, "Done");
+    String third = "deposited " + acknowledged(WriteKind.DEPOSIT, "Done");
     assertFails("Lost", () -> ledger.restore(List.of(), backup, ledger.now()));
     assertFails("Lost", () -> ledger.restore(List.of(first, third), backup, ledger.now()));
 

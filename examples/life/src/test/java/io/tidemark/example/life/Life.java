@@ -126,7 +126,7 @@ final class Life implements AutoCloseable {
       ledger.checkOneInstant(tester.readBooks(), earliest);
       Operator.of(copy).awaitStatus(1, it -> it.problems().containsKey("RESTORE_UNFINISHED"));
       long id = ledger.now();
-      assertEquals("Done", tester.call("TRANSFER", id).body());
+      assertEquals("Done", tester.call("DEPOSIT", id).body());
       backUp(copy);
 
       // The original completes later writes meanwhile. The copy must keep its own work paused.

@@ -4,7 +4,7 @@ import java.util.List;
 
 /** A kind of write, with the lines that it must eventually add to the bank's data. */
 enum WriteKind {
-  TRANSFER("sent", "received", "confirmed", "settled"),
+  DEPOSIT("deposited", "settled"),
   NOTE("noted", Bank.PUBLISHED),
   LOCK;
 

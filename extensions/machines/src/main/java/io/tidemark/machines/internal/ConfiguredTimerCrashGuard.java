@@ -11,8 +11,7 @@ import org.slf4j.Logger;
  * Pauses the state machine timers that are listed in {@code tidemark.paused-timers}, and helps an
  * operator to find the timer that belongs there. A handler can crash the JVM without throwing
  * anything, for example in native code, so each timer's name is logged at the level DEBUG before
- * the timer runs. Received messages and external calls are treated like timers. This class is
- * thread-safe.
+ * the timer runs. This class is thread-safe.
  */
 public final class ConfiguredTimerCrashGuard implements TimerCrashGuard {
   private static final Logger LOG = EscapingLogger.of(ConfiguredTimerCrashGuard.class);

@@ -2,6 +2,7 @@ package io.tidemark.machines.internal;
 
 import static java.util.Objects.requireNonNull;
 
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -10,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * initialized. The parameters are {@code Object}s to avoid a package cycle.
  */
 public final class MachineTypeAccess {
-  /** The implementation of {@link #logicOf(Object, Object, CodecContext)}. */
+  /** The implementation of {@link #logicOf}. */
   public interface Accessor {
-    MachineTypeLogic<?> apply(Object type, @Nullable Object calls, CodecContext codecContext);
+    MachineTypeLogic<?> apply(Object type, AkkaSerializerBindings bindings);
   }
 
   private static volatile @Nullable Accessor accessor;
@@ -27,26 +28,15 @@ public final class MachineTypeAccess {
   }
 
   /**
-   * Returns the handlers and codecs of a {@code MachineType}, without functions for its external
-   * calls, which therefore cannot run.
-   */
-  public static <S> MachineTypeLogic<S> logicOf(Object type, CodecContext codecContext) {
-    return logicOf(type, null, codecContext);
-  }
-
-  /**
-   * Returns the handlers and codecs of a type, and registers them in {@link
-   * CodecContext#startedTypes}.
+   * Returns the handlers and codecs of a type.
    *
    * @param type a {@code MachineType} with states of type S
-   * @param calls its {@code ExternalCalls}, or null
    * @param <S> type of the state
    */
   @SuppressWarnings("unchecked")
-  public static <S> MachineTypeLogic<S> logicOf(
-      Object type, @Nullable Object calls, CodecContext codecContext) {
+  public static <S> MachineTypeLogic<S> logicOf(Object type, AkkaSerializerBindings bindings) {
     return (MachineTypeLogic<S>)
         requireNonNull(accessor, "MachineType registers its accessor before any instance exists")
-            .apply(type, calls, codecContext);
+            .apply(type, bindings);
   }
 }

@@ -13,14 +13,6 @@ import org.jspecify.annotations.Nullable;
  * @param <S> type of the state
  */
 public interface MachineTypeLogic<S> extends MachineLogic<S> {
-  /**
-   * A finished message or external call with its outcome, as {@link #decodeCall} returns it. The
-   * reply of a failed request is a {@code StoredFailure}.
-   */
-  record RequestWithReply(Object request, @Nullable Object reply) {}
-
-  /** Deserializes the request of an external call. */
-  Object decodeExternalCall(Payload request);
 
   /** Serializes a command or a query. */
   Payload encodeCall(Object message);

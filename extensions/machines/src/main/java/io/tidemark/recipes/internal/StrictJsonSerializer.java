@@ -66,7 +66,7 @@ public final class StrictJsonSerializer<V> implements Serializer<V>, Deserialize
         new ValueCodec.Factory(
                 "JSON of " + type.getSimpleName(),
                 history,
-                new AkkaSerializerBindings(null, type.getClassLoader()))
+                new AkkaSerializerBindings(type.getClassLoader()))
             .forUntrustedValues(type));
   }
 

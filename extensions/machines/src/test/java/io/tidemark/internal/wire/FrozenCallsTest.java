@@ -8,7 +8,6 @@ import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.protocol.NodeIdentity;
-import io.tidemark.machines.internal.core.messaging.Delivery;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -35,7 +34,6 @@ class FrozenCallsTest {
       throws IOException {
     Stream.of(
             MachineCall.class,
-            Delivery.class,
             ScanRequest.class,
             ScanPage.class,
             JournalCommand.Result.class,

@@ -66,9 +66,6 @@ public final class CoordinatorRequestSender {
     }
   }
 
-  /** The request ID for work from {@link #launch}, which may never finish and so is not tracked. */
-  private static final long LAUNCHED_REQUEST_ID = Long.MIN_VALUE;
-
   public final int self;
   private MetadataImage image = MetadataImage.EMPTY;
   private long nowNanos;
@@ -216,10 +213,6 @@ public final class CoordinatorRequestSender {
    * that has already completed is ignored.
    */
   public void handleResponse(long requestId, Response response) {
-    if (requestId == LAUNCHED_REQUEST_ID) {
-      ((Runnable) ((TaskResult) response).result()).run();
-      return;
-    }
     Entry<PendingRequest> entry = inFlight.remove(requestId);
     if (entry != null) {
       entry.value().callback().accept(response);
@@ -270,17 +263,6 @@ public final class CoordinatorRequestSender {
     Consumer<Response> callback = done -> then.accept((T) ((TaskResult) done).result());
     long id = inFlight.add(PendingRequest.localTask(callback), NEVER).id();
     effects.add(new CoordinatorRuntimeEffect.Offload(id, () -> new TaskResult(work.get())));
-  }
-
-  /**
-   * Starts work after the current input has been handled. The work gets an executor through which
-   * any thread can run tasks on the actor's thread.
-   */
-  public void launch(Consumer<Consumer<Runnable>> work) {
-    effects.add(
-        new CoordinatorRuntimeEffect.Launch(
-            LAUNCHED_REQUEST_ID,
-            callback -> work.accept(task -> callback.accept(new TaskResult(task)))));
   }
 
   /** Runs the action after the messages that are already in the actor's mailbox. */

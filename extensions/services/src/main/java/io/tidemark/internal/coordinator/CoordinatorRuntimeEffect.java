@@ -4,7 +4,6 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -29,13 +28,6 @@ public sealed interface CoordinatorRuntimeEffect {
    * ID.
    */
   record Offload(long requestId, Supplier<Response> work) implements CoordinatorRuntimeEffect {}
-
-  /**
-   * Runs work at once on the actor's thread. The work may report any number of responses, later and
-   * from any thread.
-   */
-  record Launch(long requestId, Consumer<Consumer<Response>> work)
-      implements CoordinatorRuntimeEffect {}
 
   /**
    * Delivers this response back to the core after the messages that are already in the actor's

@@ -18,9 +18,7 @@ import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
 import io.tidemark.internal.protocol.replica.SessionRequest.QueryPeer;
-import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.CorruptRecordException;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
@@ -598,12 +596,6 @@ final class LogApplier
   }
 
   @Override
-  public void deliver(
-      PartitionId destination, ByteBuffer delivery, Consumer<SessionResponse> onResponse) {
-    sender.sendWithRetries(new DeliverMessages(destination, delivery), unlessDiscarded(onResponse));
-  }
-
-  @Override
   public int committedVersion() {
     return runtimeRecords.committedVersion();
   }
@@ -611,11 +603,6 @@ final class LogApplier
   @Override
   public <T> void offload(Supplier<T> work, Consumer<T> onResult) {
     sender.offload(work, unlessDiscarded(onResult));
-  }
-
-  @Override
-  public void launch(Consumer<Consumer<Runnable>> work) {
-    sender.launch(work);
   }
 
   /**

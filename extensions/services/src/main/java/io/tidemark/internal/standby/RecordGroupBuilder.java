@@ -130,8 +130,8 @@ final class RecordGroupBuilder implements ReplicatedStateLog {
     }
   }
 
-  @Override
-  public int currentGroupBytes() {
+  /** Returns the estimated size in bytes of the current group. */
+  int currentGroupBytes() {
     return currentGroupBytes;
   }
 

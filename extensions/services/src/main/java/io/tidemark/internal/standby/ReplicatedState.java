@@ -1,7 +1,6 @@
 package io.tidemark.internal.standby;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
@@ -115,17 +114,6 @@ public interface ReplicatedState {
   }
 
   /**
-   * Handles, on the leader, encoded messages for this partition's state machines, which were sent
-   * with {@link ReplicatedStateContext#deliver}.
-   *
-   * @param respond must be called once, now or later, but not after {@link #stepDown}. The runtime
-   *     sends the response when all records that were appended before it are committed (E4)
-   */
-  default void handleDelivery(ByteBuffer delivery, Consumer<SessionResponse> respond) {
-    respond.accept(SessionResponse.failed(ErrorCode.INVALID_REQUEST, "it takes no messages"));
-  }
-
-  /**
    * Does periodic work, such as firing timers. The runtime calls it at least once a second, and on
    * a leader every 50 ms while commands are in progress or {@link #hasWorkDueSoon} is true.
    */
@@ -133,14 +121,6 @@ public interface ReplicatedState {
 
   /** Returns whether {@link #handleTimePassed} may have work within the next two seconds. */
   default boolean hasWorkDueSoon() {
-    return false;
-  }
-
-  /**
-   * Returns whether external calls may be running here. If so, a reassignment keeps this replica
-   * until their results have reached another leader (E17).
-   */
-  default boolean mayRunExternalCalls() {
     return false;
   }
 

@@ -7,7 +7,6 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
-import io.tidemark.internal.protocol.replica.SessionResponse;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Consumer;
@@ -90,20 +89,8 @@ public interface ReplicatedStateContext {
    */
   void queryPeer(int broker, ByteBuffer query, Consumer<ByteBuffer> onResponse);
 
-  /**
-   * Returns the cluster metadata. It is kept current only for this partition and, on a state
-   * machine leader, for the leaders of all state machine partitions.
-   */
+  /** Returns the cluster metadata. It is kept current only for this partition. */
   MetadataImage image();
-
-  /**
-   * Sends encoded messages between state machines to {@link ReplicatedState#handleDelivery} on a
-   * partition's leader. The request is retried, so it may arrive more than once.
-   *
-   * @param onResponse receives exactly one response on the state's thread, unless the state has
-   *     been discarded
-   */
-  void deliver(PartitionId destination, ByteBuffer delivery, Consumer<SessionResponse> onResponse);
 
   /** Returns the highest version of the state's code that all replicas have reached (M17). */
   int committedVersion();
@@ -115,15 +102,6 @@ public interface ReplicatedStateContext {
    * @param onResult gets the result on the state's thread, unless the state has been discarded
    */
   <T> void offload(Supplier<T> work, Consumer<T> onResult);
-
-  /**
-   * Starts asynchronous work that may finish on another thread, or never.
-   *
-   * @param work runs after the current input, and must neither block nor throw. It receives a
-   *     callback through which any thread can submit tasks to the state's thread. Those tasks may
-   *     run even after the leadership has ended
-   */
-  void launch(Consumer<Consumer<Runnable>> work);
 
   /**
    * Returns whether this state is being rebuilt because its predecessor no longer matched the log
@@ -143,9 +121,7 @@ public interface ReplicatedStateContext {
    */
   MemoryAccount openMemoryAccount(MemoryCategory category);
 
-  /**
-   * Returns whether timers, external calls and jobs are paused because of a restore from a backup.
-   */
+  /** Returns whether timers and jobs are paused because of a restore from a backup. */
   boolean pausesSideEffects();
 
   /** Logs a warning for the operator. The runtime adds the partition and the broker. */

@@ -56,9 +56,6 @@ public interface ReplicatedStateLog {
    */
   void endGroup();
 
-  /** Returns the estimated size in bytes of the current group. */
-  int currentGroupBytes();
-
   /** Returns whether so much is uncommitted that work in the background should wait. */
   boolean isBacklogged();
 

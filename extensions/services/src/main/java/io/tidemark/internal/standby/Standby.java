@@ -500,7 +500,6 @@ public final class Standby implements CoordinatorCore {
             isRunningCommands,
             isReadyToLead,
             applier.state.releaseCheckStatus(),
-            applier.state.mayRunExternalCalls(),
             applier.appliedOffset(),
             applier.runtimeRecords.sessions.size(),
             sender.agreedTime().earliestMs(),

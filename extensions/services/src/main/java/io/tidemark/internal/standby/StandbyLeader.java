@@ -14,7 +14,6 @@ import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
 import io.tidemark.internal.protocol.replica.SessionRequest.OpenSession;
 import io.tidemark.internal.protocol.replica.SessionRequest.ReportVersion;
 import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
@@ -150,9 +149,7 @@ final class StandbyLeader {
     }
     long token = nextToken++;
     responseHandlers.put(token, respond);
-    int commandCount =
-        request instanceof DeliverMessages ? 1 : LengthPrefixedList.count(request.payload());
-    appends.countCommands(commandCount);
+    appends.countCommands(LengthPrefixedList.count(request.payload()));
     runOrStepDown(() -> executeEffects(coordinator.on(token, request, sender.nowNanos())));
   }
 
@@ -356,8 +353,6 @@ final class StandbyLeader {
           };
       if (request instanceof RunCommands commands) {
         sessions().handleRequest(commands, respondAfterCommit);
-      } else if (request instanceof DeliverMessages delivery) {
-        applier.state.handleDelivery(delivery.payload().slice(), respondAfterCommit);
       } else if (request instanceof OpenSession open) {
         respondAfterCommit.accept(sessions().openSession(open.secret()));
       } else {

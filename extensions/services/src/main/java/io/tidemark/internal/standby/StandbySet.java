@@ -46,7 +46,6 @@ public final class StandbySet {
   private final Map<PartitionId, MetadataImage> running = new LinkedHashMap<>();
 
   private final Map<PartitionId, Long> loadedUntilNanos = new HashMap<>();
-  private final Set<PartitionId> withExternalCalls = new LinkedHashSet<>();
   private MetadataImage image = MetadataImage.EMPTY;
 
   public StandbySet(int brokerId, UUID incarnation) {
@@ -68,26 +67,17 @@ public final class StandbySet {
    * metadata is ignored.
    */
   public Changes handleMetadataChange(MetadataImage newImage) {
-    MetadataImage previousImage = image;
     if (newImage.nextOffset() >= image.nextOffset()) {
       image = newImage;
     }
-    boolean hasNewLeaders =
-        !running.isEmpty()
-            && !machineLeaderEpochs(previousImage).equals(machineLeaderEpochs(image));
     List<PartitionId> toStop =
         running.keySet().stream().filter(partitionId -> !hasLocalReplica(partitionId)).toList();
     toStop.forEach(running::remove);
     toStop.forEach(loadedUntilNanos::remove);
-    toStop.forEach(withExternalCalls::remove);
     List<PartitionId> toUpdate =
         hostedTopics.stream()
             .flatMap(this::runnablePartitions)
-            .filter(
-                partitionId ->
-                    hasLocalReplica(partitionId)
-                        && (hasRelevantChange(partitionId)
-                            || (hasNewLeaders && leadsMachinePartition(partitionId))))
+            .filter(partitionId -> hasLocalReplica(partitionId) && hasRelevantChange(partitionId))
             .toList();
     toUpdate.forEach(partitionId -> running.put(partitionId, image));
     return new Changes(toStop, toUpdate);
@@ -96,7 +86,7 @@ public final class StandbySet {
   /**
    * Returns the partitions of a topic for which a standby may run. A state machine type starts only
    * once the metadata lists this process as its host. The controller could otherwise remove the
-   * type as unused while it accepts messages, whose senders would never get an outcome.
+   * type as unused while it already accepts commands.
    */
   private Stream<PartitionId> runnablePartitions(String topic) {
     boolean mayStart =
@@ -104,30 +94,6 @@ public final class StandbySet {
             || image.hostsOf(topic).stream()
                 .anyMatch(host -> host.brokerId() == brokerId && host.isProcessOf(incarnation));
     return image.partitionsOf(topic).stream().filter(id -> mayStart || running.containsKey(id));
-  }
-
-  /** Returns the leader epoch of each partition to which state machines can send messages. */
-  private static Map<PartitionId, Integer> machineLeaderEpochs(MetadataImage image) {
-    Map<PartitionId, Integer> epochs = new HashMap<>();
-    for (String topic : image.hostings().keySet()) {
-      if (TopicName.isStateMachineTopic(topic)) {
-        image
-            .partitionsOf(topic)
-            .forEach(
-                partitionId ->
-                    epochs.put(partitionId, image.requirePartition(partitionId).leaderEpoch()));
-      }
-    }
-    return epochs;
-  }
-
-  /**
-   * Returns whether this node leads the partition and it stores state machines. Its standby then
-   * sends their messages, and must know the leaders of other partitions.
-   */
-  private boolean leadsMachinePartition(PartitionId id) {
-    return image.requirePartition(id).leader() == brokerId
-        && TopicName.isStateMachineTopic(image.requireTopic(id.topicId()).name());
   }
 
   private boolean hasLocalReplica(PartitionId partition) {
@@ -152,11 +118,6 @@ public final class StandbySet {
    * blocking command would be retried on the next leader and block that too.
    */
   public void recordStatus(StandbyStatus status, long nowNanos) {
-    if (status.mayRunExternalCalls() && running.containsKey(status.partition())) {
-      withExternalCalls.add(status.partition());
-    } else {
-      withExternalCalls.remove(status.partition());
-    }
     if (status.loaded() && running.containsKey(status.partition())) {
       loadedUntilNanos.put(
           status.partition(), status.leads() ? NEVER : nowNanos + LOADED_REPORT_TTL_NANOS);
@@ -170,11 +131,6 @@ public final class StandbySet {
     return running.keySet().stream()
         .filter(partitionId -> loadedUntilNanos.getOrDefault(partitionId, nowNanos) > nowNanos)
         .toList();
-  }
-
-  /** Returns the partitions whose standbys may be running external calls. */
-  public List<PartitionId> partitionsWithExternalCalls() {
-    return List.copyOf(withExternalCalls);
   }
 
   /** Returns the newest metadata. */

@@ -11,8 +11,6 @@ import org.jspecify.annotations.Nullable;
  * @param loaded whether the state is healthy and has caught up with the log, so that this replica
  *     could take over as leader at once
  * @param releaseCheck whether this release computes the same states as the previous release
- * @param mayRunExternalCalls whether state machines on this replica may have external calls in
- *     progress
  * @param appliedOffset all records below this offset are applied
  * @param timestampMs when this snapshot was taken, in ms since the epoch. No new snapshot is taken
  *     while one of the application's handlers blocks
@@ -25,7 +23,6 @@ public record StandbyStatus(
     boolean leads,
     boolean loaded,
     ReleaseCheckStatus releaseCheck,
-    boolean mayRunExternalCalls,
     long appliedOffset,
     int sessions,
     long timestampMs,

@@ -10,8 +10,6 @@ import java.util.Arrays;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongBinaryOperator;
-import java.util.function.ToIntFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Maps each key in a partition, such as an entity's ID, to the offset and sequence number of the
@@ -39,9 +37,6 @@ public final class StreamIndex {
   private UUID salt;
   private KeyHash hash;
 
-  /** Computes the group of a key; null if this index does not group its keys. */
-  private @Nullable ToIntFunction<ByteBuffer> groupOfKey;
-
   private long[] table;
   private int size;
 
@@ -59,17 +54,6 @@ public final class StreamIndex {
     this.hash = new KeyHash(salt);
     this.table = table;
     this.size = size;
-  }
-
-  /**
-   * Creates an index that assigns each key to a group, for {@link #forEachInGroup}. The group's
-   * number replaces 32 bits of the key's hash. A copy of such an index lacks the grouping function,
-   * so it can be written to a checkpoint but cannot look up keys.
-   */
-  public static StreamIndex grouped(UUID salt, ToIntFunction<ByteBuffer> groupOfKey) {
-    StreamIndex index = new StreamIndex(salt);
-    index.groupOfKey = groupOfKey;
-    return index;
   }
 
   /**
@@ -102,7 +86,7 @@ public final class StreamIndex {
       size++;
     }
     table[position] = hash.firstHalf();
-    table[position + 1] = hashSecondHalfOf(key);
+    table[position + 1] = hash.secondHalf();
     long previous = table[position + SEQUENCE_NR_FIELD];
     table[position + SEQUENCE_NR_FIELD] = head.sequenceNr();
     table[position + END_OFFSET_FIELD] = head.offset() + 1;
@@ -135,17 +119,6 @@ public final class StreamIndex {
   public void forEach(Consumer<StreamHead> visitor) {
     for (int position = 0; position < table.length; position += LONGS_PER_SLOT) {
       if (!isFree(position)) {
-        visitor.accept(
-            new StreamHead(
-                table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1));
-      }
-    }
-  }
-
-  /** Visits the entries of one group, in no order. It searches the whole table. */
-  public void forEachInGroup(int group, Consumer<StreamHead> visitor) {
-    for (int position = 0; position < table.length; position += LONGS_PER_SLOT) {
-      if ((int) table[position + 1] == group && !isFree(position)) {
         visitor.accept(
             new StreamHead(
                 table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1));
@@ -239,17 +212,7 @@ public final class StreamIndex {
    */
   private int findSlot(ByteBuffer key) {
     hash.hash(key);
-    return findSlot(hash.firstHalf(), hashSecondHalfOf(key));
-  }
-
-  /**
-   * Returns the second half of the key's hash, which must have just been computed. In an index that
-   * groups its keys, the group's number takes the lower 32 bits.
-   */
-  private long hashSecondHalfOf(ByteBuffer key) {
-    return groupOfKey == null
-        ? hash.secondHalf()
-        : (hash.secondHalf() << Integer.SIZE) | Integer.toUnsignedLong(groupOfKey.applyAsInt(key));
+    return findSlot(hash.firstHalf(), hash.secondHalf());
   }
 
   /** Returns the position of the slot with this hash, or of the free slot in which it belongs. */

@@ -33,16 +33,6 @@ class StandbySetTest {
   }
 
   @Test
-  void a_leading_standby_gets_new_metadata_when_another_state_machine_type_is_created() {
-    set.hostTopic(TopicName.MACHINES + "order");
-    MetadataImage withOne = withMachines(cluster.image, "order");
-    List<PartitionId> orders = set.handleMetadataChange(withOne).toUpdate();
-
-    assertEquals(1, orders.size());
-    assertEquals(orders, set.handleMetadataChange(withMachines(withOne, "stock")).toUpdate());
-  }
-
-  @Test
   void a_state_machine_type_does_not_start_before_the_metadata_lists_this_process_as_its_host() {
     set.hostTopic(TopicName.MACHINES + "order");
 
@@ -82,7 +72,6 @@ class StandbySetTest {
     assertEquals(List.of(partition), set.loadedPartitions(2_999_999_999L));
     assertEquals(List.of(), set.loadedPartitions(3_000_000_000L));
     set.recordStatus(loadedStatus(/* leads= */ true), 0);
-    assertEquals(List.of(partition), set.partitionsWithExternalCalls());
     assertEquals(List.of(partition), set.loadedPartitions(3_000_000_000L));
   }
 
@@ -93,7 +82,6 @@ class StandbySetTest {
         leads,
         /* loaded= */ true,
         ReleaseCheckStatus.PASSED,
-        /* mayRunExternalCalls= */ leads,
         /* appliedOffset= */ 0,
         /* sessions= */ 0,
         /* timestampMs= */ 0,

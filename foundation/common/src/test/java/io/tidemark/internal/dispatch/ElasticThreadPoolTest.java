@@ -127,24 +127,6 @@ class ElasticThreadPoolTest {
   }
 
   @Test
-  @Tag("long")
-  void many_queues_of_blocked_external_calls_starve_neither_callbacks_nor_other_calls()
-      throws Exception {
-    for (int i = 0; i < 10; i++) {
-      ElasticThreadPool.TaskQueue calls = pool.newExternalCallLane();
-      for (int task = 0; task < 64; task++) {
-        calls.execute(gate::join);
-      }
-    }
-
-    // Lanes take turns, so the blocked ones may grow in each round.
-    for (int round = 0; round < 200; round++) {
-      runAsync(() -> {}, pool.newLane()).get();
-      runAsync(() -> {}, pool.newExternalCallLane()).get();
-    }
-  }
-
-  @Test
   void an_interrupt_does_not_reach_the_next_task() throws Exception {
     lane.execute(() -> Thread.currentThread().interrupt());
 

@@ -22,15 +22,8 @@ public enum MachineOperation {
   RETRY_TIMER,
   DISCARD_TIMER,
   LIST,
-  INSPECT,
-  /** Discards the waiting messages to the state machine type that the argument names. */
-  DISCARD_MESSAGES,
-  /** Reads a page of the work that was suspended (parked) after failures, by cause or sender. */
-  FIND_PARKED,
-  /** Reads the names of the type's lists and operator commands. */
-  DESCRIBE,
-  /** Runs a command that an operator has written as JSON. The payload's type is its name. */
-  OPERATOR_COMMAND;
+  /** Reads a state machine's state as text, for an operator. */
+  INSPECT;
 
   private static final int VERSION = 1;
   private static final List<MachineOperation> ALL = List.of(values());

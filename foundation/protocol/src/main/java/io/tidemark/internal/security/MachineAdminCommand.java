@@ -90,18 +90,16 @@ record MachineAdminCommand(MachineOperation operation, String id, String key, St
    */
   boolean isAudited() {
     return switch (operation) {
-      case HANDLE, RETRY_TIMER, DISCARD_TIMER, DISCARD_MESSAGES, OPERATOR_COMMAND -> true;
-      case LIST_PARKED, LIST, INSPECT, FIND_PARKED, DESCRIBE -> false;
+      case HANDLE, RETRY_TIMER, DISCARD_TIMER -> true;
+      case LIST_PARKED, LIST, INSPECT -> false;
     };
   }
 
   @Override
   public String toString() {
-    return switch (operation) {
-      case HANDLE -> "forced release of lock '%.1000s'".formatted(id);
-      case OPERATOR_COMMAND ->
-          "operator command %.200s for state machine '%.1000s'".formatted(action, id);
-      default -> "%s '%.1000s' of state machine '%.1000s'".formatted(operation, key, id);
-    };
+    if (operation == MachineOperation.HANDLE) {
+      return "forced release of lock '%.1000s'".formatted(id);
+    }
+    return "%s '%.1000s' of state machine '%.1000s'".formatted(operation, key, id);
   }
 }

@@ -11,7 +11,6 @@ import static io.tidemark.internal.wire.WireFormat.writeFlag;
 
 import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
 import io.tidemark.internal.protocol.replica.SessionRequest.OpenSession;
 import io.tidemark.internal.protocol.replica.SessionRequest.QueryPeer;
 import io.tidemark.internal.protocol.replica.SessionRequest.ReportVersion;
@@ -19,7 +18,6 @@ import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.protocol.replica.SessionRequest.RunQueries;
 import io.tidemark.internal.protocol.replica.SessionRequest.WatchQuery;
 import io.tidemark.internal.protocol.replica.SessionResponse;
-import io.tidemark.internal.protocol.replica.SessionResponse.Delivered;
 import io.tidemark.internal.protocol.replica.SessionResponse.Failed;
 import io.tidemark.internal.protocol.replica.SessionResponse.Opened;
 import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
@@ -39,12 +37,10 @@ final class SessionWireFormat {
   private static final byte WATCH_QUERY = 'W';
   private static final byte QUERY_PEER = 'P';
   private static final byte REPORT_VERSION = 'V';
-  private static final byte DELIVER_MESSAGES = 'D';
 
   private static final byte FAILED = 'f';
   private static final byte OPENED = 'o';
   private static final byte REPLIED = 'r';
-  private static final byte DELIVERED = 'd';
   private static final byte VERSION_NOTED = 'v';
 
   private SessionWireFormat() {}
@@ -62,8 +58,6 @@ final class SessionWireFormat {
       out.putLong(queries.minOffset());
     } else if (request instanceof WatchQuery watch) {
       writeHeader(out, WATCH_QUERY, request).putLong(watch.fromOffset());
-    } else if (request instanceof DeliverMessages) {
-      writeHeader(out, DELIVER_MESSAGES, request);
     } else if (request instanceof OpenSession open) {
       writeHeader(out, OPEN_SESSION, request).putLong(open.secret());
     } else if (request instanceof QueryPeer query) {
@@ -96,7 +90,6 @@ final class SessionWireFormat {
       case RUN_QUERIES ->
           new RunQueries(readPartition(in), readFlag(in), in.getLong(), EMPTY_BUFFER);
       case WATCH_QUERY -> new WatchQuery(readPartition(in), in.getLong(), EMPTY_BUFFER);
-      case DELIVER_MESSAGES -> new DeliverMessages(readPartition(in), EMPTY_BUFFER);
       case OPEN_SESSION -> new OpenSession(readPartition(in), in.getLong());
       case QUERY_PEER -> new QueryPeer(readPartition(in), in.getLong(), EMPTY_BUFFER);
       case REPORT_VERSION -> new ReportVersion(readPartition(in), in.getInt(), in.getInt());
@@ -107,8 +100,6 @@ final class SessionWireFormat {
   static void writeResponse(ByteBuffer out, SessionResponse response) {
     if (response instanceof Replied replied) {
       out.put(REPLIED).putLong(replied.position());
-    } else if (response instanceof Delivered delivered) {
-      out.put(DELIVERED).putInt(delivered.accepted());
     } else if (response instanceof Opened opened) {
       out.put(OPENED).putLong(opened.session());
     } else if (response instanceof VersionNoted) {
@@ -125,7 +116,6 @@ final class SessionWireFormat {
     byte kind = in.get();
     return switch (kind) {
       case REPLIED -> new Replied(in.getLong(), EMPTY_BUFFER);
-      case DELIVERED -> new Delivered(in.getInt());
       case OPENED -> new Opened(in.getLong());
       case VERSION_NOTED -> new VersionNoted();
       case FAILED -> new Failed(readError(in), readString(in));

@@ -28,8 +28,8 @@ import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
 import io.tidemark.internal.protocol.replica.SessionRequest.OpenSession;
+import io.tidemark.internal.protocol.replica.SessionRequest.ReportVersion;
 import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.util.ArrayList;
@@ -189,12 +189,12 @@ class RequestGateTest {
   }
 
   @Test
-  void delivering_state_machine_messages_requires_the_cluster_action_permission() {
-    var delivery = new DeliverMessages(ORDERS, LengthPrefixedList.EMPTY);
+  void reporting_a_replicas_code_version_requires_the_cluster_action_permission() {
+    var report = new ReportVersion(ORDERS, /* brokerId= */ 2, /* version= */ 3);
     new RequestGate(
             (caller, access) -> !access.equals(RequiredPermission.CLUSTER_ACTION),
             it -> "__machines.orders")
-        .handleRequest(CLIENT, delivery, responses::add, this::neverCalled);
+        .handleRequest(CLIENT, report, responses::add, this::neverCalled);
 
     assertEquals(ErrorCode.CLUSTER_AUTHORIZATION_FAILED, responses.get(0).error());
   }

@@ -16,10 +16,7 @@ import java.util.stream.Stream;
  * kind of record is erased in time.
  */
 enum RecordContent {
-  /**
-   * Application data, including timers, messages and idempotency keys, which contain commands or
-   * replies.
-   */
+  /** Application data, including timers and idempotency keys, which contain commands or replies. */
   DATA,
   /** The stored replies of a client session, which may quote the application's data. */
   REPLIES,

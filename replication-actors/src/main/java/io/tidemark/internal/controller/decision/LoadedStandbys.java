@@ -1,6 +1,5 @@
 package io.tidemark.internal.controller.decision;
 
-import static java.util.concurrent.TimeUnit.MINUTES;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.internal.metadata.MetadataImage;
@@ -18,9 +17,7 @@ import java.util.Set;
  * Tracks which replicas have loaded their partition's state machines or journal state into memory,
  * as reported in the brokers' heartbeats. The active controller prefers these replicas as leaders,
  * because they can serve requests without first replaying the log (M4). For the same reason, a
- * reassignment keeps its old replicas until the new ones have loaded. A reassignment also keeps,
- * for up to five minutes, an old replica whose external calls are still running, so that the next
- * leader can collect their outcomes instead of repeating the calls (E17).
+ * reassignment keeps its old replicas until the new ones have loaded.
  *
  * <p>This information is not stored in the metadata log. Losing it is harmless, because it only
  * decides between replicas that can all lead safely.
@@ -34,19 +31,6 @@ public final class LoadedStandbys {
 
   private static final int MAX_MOVES = 100;
 
-  private static final long MAX_CALL_WAIT_NANOS = MINUTES.toNanos(5);
-
-  /** For each broker, the partitions whose replicas there may be running external calls. */
-  private final Map<Integer, Set<PartitionId>> callingByBroker = new HashMap<>();
-
-  /**
-   * For each reassignment, the time since which all target replicas have been in sync and one of
-   * them has been the leader.
-   */
-  private final Map<PartitionId, Long> handedOverAtNanos = new HashMap<>();
-
-  private long reviewedAtNanos;
-
   private final Map<Integer, Set<PartitionId>> loadedByBroker = new HashMap<>();
 
   /**
@@ -59,10 +43,8 @@ public final class LoadedStandbys {
    * Stores what a broker's heartbeat says about its standbys.
    *
    * @param loaded the partitions whose state the broker has loaded
-   * @param calling the partitions for which it may be running external calls
    */
-  public void recordReport(int broker, List<PartitionId> loaded, List<PartitionId> calling) {
-    callingByBroker.put(broker, Set.copyOf(calling));
+  public void recordReport(int broker, List<PartitionId> loaded) {
     loadedByBroker.put(broker, Set.copyOf(loaded));
   }
 
@@ -87,33 +69,6 @@ public final class LoadedStandbys {
             .anyMatch(id -> isLoaded(partition, id) || !loadedByBroker.containsKey(id));
   }
 
-  /**
-   * Returns whether completing a reassignment now would remove a replica whose external calls the
-   * next leader would then repeat. Waiting is useless if no remaining replica can adopt them.
-   */
-  boolean awaitsExternalCalls(
-      PartitionId partition, ReplicaAssignment assignment, MetadataImage image) {
-    List<Integer> hosts = liveHosts(partition, image);
-    return reviewedAtNanos - handedOverAtNanos.getOrDefault(partition, reviewedAtNanos)
-            < MAX_CALL_WAIT_NANOS
-        && assignment.target().stream()
-            .anyMatch(
-                id -> hosts.contains(id) && isReportedOrUnknown(loadedByBroker, id, partition))
-        && assignment.removing().stream()
-            .filter(
-                id -> hosts.contains(id) && image.requirePartition(partition).isr().contains(id))
-            .anyMatch(id -> isReportedOrUnknown(callingByBroker, id, partition));
-  }
-
-  /**
-   * Returns whether the broker has reported the partition. This is also assumed of a broker that
-   * has not yet sent a heartbeat to this controller.
-   */
-  private static boolean isReportedOrUnknown(
-      Map<Integer, Set<PartitionId>> reports, int broker, PartitionId partition) {
-    return !reports.containsKey(broker) || reports.get(broker).contains(partition);
-  }
-
   /** Returns the IDs of the live brokers that run the partition's state machine type or journal. */
   private static List<Integer> liveHosts(PartitionId partition, MetadataImage image) {
     return image.hostsOf(image.requireTopic(partition.topicId()).name()).stream()
@@ -124,27 +79,13 @@ public final class LoadedStandbys {
 
   /**
    * Returns the state machine and journal partitions whose reassignments still have replicas to
-   * remove. Also starts the timeout for external calls where the target replicas have taken over.
+   * remove, and may therefore be waiting for a new replica to load.
    */
-  public List<PartitionId> reviewReassignments(MetadataImage image, long nowNanos) {
-    List<PartitionId> moving =
-        image.hostings().keySet().stream()
-            .flatMap(topic -> image.partitionsOf(topic).stream())
-            .filter(id -> !image.requirePartition(id).removing().isEmpty())
-            .toList();
-    List<PartitionId> handedOver =
-        moving.stream().filter(id -> isHandedOver(image.requirePartition(id))).toList();
-    handedOverAtNanos.keySet().retainAll(Set.copyOf(handedOver));
-    handedOver.forEach(id -> handedOverAtNanos.putIfAbsent(id, nowNanos));
-    callingByBroker.keySet().retainAll(image.brokers().keySet());
-    reviewedAtNanos = nowNanos;
-    return moving;
-  }
-
-  /** Returns whether all target replicas of a reassignment are in sync, and one of them leads. */
-  private static boolean isHandedOver(PartitionState state) {
-    List<Integer> target = ReplicaAssignment.of(state).target();
-    return target.contains(state.leader()) && state.isr().containsAll(target);
+  public static List<PartitionId> findUnfinishedReassignments(MetadataImage image) {
+    return image.hostings().keySet().stream()
+        .flatMap(topic -> image.partitionsOf(topic).stream())
+        .filter(id -> !image.requirePartition(id).removing().isEmpty())
+        .toList();
   }
 
   /**

@@ -133,15 +133,8 @@ public final class MetadataBatchBuilder {
         id -> !TopicName.hasStandbys(topic.name()) || standbys.isLoaded(partition, id);
     Predicate<ReplicaAssignment> awaitsLoading =
         assignment -> standbys.delaysReassignment(partition, assignment, image);
-    Predicate<ReplicaAssignment> awaitsExternalCalls =
-        assignment -> standbys.awaitsExternalCalls(partition, assignment, image);
     return new PartitionLeaderElection(
-        brokersWithFenced(offline),
-        topic.config(),
-        mayLead,
-        isLoaded,
-        awaitsLoading,
-        awaitsExternalCalls);
+        brokersWithFenced(offline), topic.config(), mayLead, isLoaded, awaitsLoading);
   }
 
   private Map<Integer, RegisteredBroker> brokersWithFenced(List<Integer> fenced) {

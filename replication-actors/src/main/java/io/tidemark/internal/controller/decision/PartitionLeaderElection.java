@@ -58,7 +58,6 @@ public final class PartitionLeaderElection {
   private final IntPredicate mayLead;
   private final IntPredicate isLoaded;
   private final Predicate<ReplicaAssignment> awaitsLoading;
-  private final Predicate<ReplicaAssignment> awaitsExternalCalls;
 
   /**
    * Creates the election rules for a partition whose replicas have no state to load before they can
@@ -78,7 +77,7 @@ public final class PartitionLeaderElection {
    */
   public PartitionLeaderElection(
       Map<Integer, RegisteredBroker> brokers, TopicConfig config, IntPredicate mayLead) {
-    this(brokers, config, mayLead, broker -> true, assignment -> false, assignment -> false);
+    this(brokers, config, mayLead, broker -> true, assignment -> false);
   }
 
   /**
@@ -86,22 +85,18 @@ public final class PartitionLeaderElection {
    *
    * @param isLoaded whether a replica could lead at once; see {@link LoadedStandbys}
    * @param awaitsLoading whether a reassignment must wait until its new replicas have loaded
-   * @param awaitsExternalCalls whether a reassignment must wait for the external calls of an old
-   *     replica
    */
   PartitionLeaderElection(
       Map<Integer, RegisteredBroker> brokers,
       TopicConfig config,
       IntPredicate mayLead,
       IntPredicate isLoaded,
-      Predicate<ReplicaAssignment> awaitsLoading,
-      Predicate<ReplicaAssignment> awaitsExternalCalls) {
+      Predicate<ReplicaAssignment> awaitsLoading) {
     this.brokers = brokers;
     this.config = config;
     this.mayLead = mayLead;
     this.isLoaded = isLoaded;
     this.awaitsLoading = awaitsLoading;
-    this.awaitsExternalCalls = awaitsExternalCalls;
   }
 
   /**
@@ -319,21 +314,10 @@ public final class PartitionLeaderElection {
             ? assignment
             : assignment.completeIfInSync(chosen.isr());
     // Completing a reassignment may remove the chosen leader, so choose again in that case.
-    LeaderAndIsr completed =
+    LeaderAndIsr outcome =
         nextAssignment == assignment
             ? chosen
             : chooseLeader(chosen.leader(), nextAssignment.replicas(), chosen.isr());
-    // While an old replica still runs external calls, move only the leadership. The new leader can
-    // then collect the calls' outcomes instead of repeating the calls.
-    boolean keepsOldReplicas =
-        nextAssignment != assignment
-            && isLive(completed.leader())
-            && awaitsExternalCalls.test(assignment);
-    LeaderAndIsr outcome =
-        keepsOldReplicas ? new LeaderAndIsr(completed.leader(), chosen.isr()) : completed;
-    if (keepsOldReplicas) {
-      nextAssignment = assignment;
-    }
     List<Integer> replicas = nextAssignment.replicas();
     List<Integer> elr;
     if (outcome.isr().size() >= config.minIsr(nextAssignment.replicationFactor())) {

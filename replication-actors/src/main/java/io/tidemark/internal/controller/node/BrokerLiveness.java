@@ -92,7 +92,7 @@ public final class BrokerLiveness {
     if (!isStale) {
       sessions.recordHeartbeat(id, nowNanos);
     }
-    standbys.recordReport(id, request.loaded(), request.calling());
+    standbys.recordReport(id, request.loaded());
     if (request.wantShutdown() && !broker.shuttingDown()) {
       changes.add(new BrokerShuttingDown(id, broker.epoch()));
       changes.reelect(

@@ -21,7 +21,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -140,7 +139,7 @@ public final class StateTopicChanges {
 
   /**
    * Removes a state machine type and deletes its topic. The request is rejected if a node runs the
-   * type, or has run it since the client's {@link #checkRemoval}.
+   * type.
    */
   public static ControllerResponse removeMachineType(
       RemoveMachineType request, MetadataBatchBuilder changes) {
@@ -148,43 +147,22 @@ public final class StateTopicChanges {
     if (image.deletedTopics().contains(request.topicId())) {
       return DONE;
     }
-    ControllerResponse checked = checkRemoval(request.type(), request.topicId(), image);
-    if (!(checked instanceof ControllerResponse.RemovalAllowed allowed)) {
-      return checked;
+    String type = request.type();
+    TopicImage topic = image.topicsByName().get(TopicName.MACHINES + type);
+    if (topic == null || !topic.id().equals(request.topicId())) {
+      return reject(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "machine type '%s' does not exist", type);
     }
-    // Each start of the type adds a new incarnation to its hosts. If there was one, the client's
-    // search may have missed a message, even if that process has exited again.
-    if (!allowed.formerHosts().equals(request.formerHosts())) {
-      return rejectRemoval(
-          request.type(), "a node ran it during the search for its unfinished messages. Try again");
+    String obstacle = obstacleToRemoval(topic.name(), image);
+    if (obstacle != null) {
+      return reject(
+          ErrorCode.INVALID_REQUEST, "machine type '%s' cannot be removed: %s", type, obstacle);
     }
-    TopicImage topic = image.requireTopic(request.topicId());
     int removals = image.hosting(topic.name()).removals() + 1;
     changes.add(new MetadataRecord.TopicDeleted(topic.id()));
     changes.add(
         new MetadataRecord.HostingChanged(
             topic.name(), new StateMachineHosts(removals, DeclaredRetention.NONE, List.of())));
     return DONE;
-  }
-
-  /** Checks that the metadata allows the removal of a state machine type, and changes nothing. */
-  public static ControllerResponse checkRemoval(String type, UUID topicId, MetadataImage image) {
-    TopicImage topic = image.topicsByName().get(TopicName.MACHINES + type);
-    if (topic == null || !topic.id().equals(topicId)) {
-      return reject(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "machine type '%s' does not exist", type);
-    }
-    String obstacle = obstacleToRemoval(topic.name(), image);
-    if (obstacle != null) {
-      return rejectRemoval(type, obstacle);
-    }
-    List<UUID> formerHosts =
-        image.hosting(topic.name()).hosts().stream().map(Host::incarnation).toList();
-    return new ControllerResponse.RemovalAllowed(ErrorCode.NONE, formerHosts);
-  }
-
-  private static ControllerResponse rejectRemoval(String type, String reason) {
-    return reject(
-        ErrorCode.INVALID_REQUEST, "machine type '%s' cannot be removed: %s", type, reason);
   }
 
   /** Returns why the state machine type's topic cannot be removed, or null if it can. */

@@ -98,7 +98,6 @@ public final class LocalReplicas {
       new ConcurrentHashMap<>();
 
   private volatile Supplier<List<PartitionId>> loadedPartitions = List::of;
-  private volatile Supplier<List<PartitionId>> partitionsWithExternalCalls = List::of;
 
   /** Registers the standby that receives the partition's commands and queries from now on. */
   public void attachStandby(
@@ -113,16 +112,6 @@ public final class LocalReplicas {
   /** Sets the function that lists the partitions whose standbys have loaded their state. */
   public void setLoadedPartitions(Supplier<List<PartitionId>> source) {
     loadedPartitions = source;
-  }
-
-  /** Sets the function that lists the partitions whose standbys may be running external calls. */
-  public void setPartitionsWithExternalCalls(Supplier<List<PartitionId>> source) {
-    partitionsWithExternalCalls = source;
-  }
-
-  /** Returns the partitions whose standbys may be running external calls. */
-  public List<PartitionId> partitionsWithExternalCalls() {
-    return partitionsWithExternalCalls.get();
   }
 
   /** Returns the partitions whose standbys have loaded their state. */

@@ -193,8 +193,7 @@ class QuorumTransportTest {
                 /* metadataOffset= */ 7,
                 /* wantShutdown= */ false,
                 /* loaded= */ List.of(),
-                ClockReading.NONE,
-                /* calling= */ List.of()),
+                ClockReading.NONE),
             remote.narrow());
     var granted =
         new VoteResponse(

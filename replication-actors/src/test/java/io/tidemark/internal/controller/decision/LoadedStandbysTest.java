@@ -45,7 +45,7 @@ class LoadedStandbysTest {
         new HostState(new CreateTopic(cluster.newTopicId(), TOPIC, 1, 1, Map.of()), host));
   }
 
-  private void reportLoaded(int node, PartitionId... calling) {
+  private void reportLoaded(int node) {
     cluster.request(
         new ControllerRequest.Heartbeat(
             node,
@@ -53,46 +53,13 @@ class LoadedStandbysTest {
             cluster.image.nextOffset(),
             false,
             List.of(partition),
-            ClockReading.NONE,
-            List.of(calling)));
+            ClockReading.NONE));
   }
 
   private List<Integer> replicasAfterCatchingUp() {
     cluster.catchUp();
     cluster.tick();
     return cluster.state(partition).replicas();
-  }
-
-  private void handOverWithRunningCalls() {
-    host(2);
-    reportLoaded(1, partition);
-    reportLoaded(2);
-    assertEquals(List.of(2, 1), replicasAfterCatchingUp());
-    assertEquals(2, cluster.state(partition).leader());
-    assertEquals(List.of(2, 1), cluster.state(partition).isr());
-  }
-
-  @Test
-  void the_old_leader_stays_in_sync_until_its_external_calls_have_ended() {
-    handOverWithRunningCalls();
-
-    reportLoaded(1);
-
-    assertEquals(List.of(2), replicasAfterCatchingUp());
-  }
-
-  @Test
-  void external_calls_delay_a_reassignment_by_at_most_five_minutes() {
-    handOverWithRunningCalls();
-
-    for (int second = 0; second < 300; second++) {
-      assertEquals(List.of(2, 1), cluster.state(partition).replicas());
-      reportLoaded(1, partition);
-      reportLoaded(2);
-      cluster.tickAt(cluster.now + 1_000_000_000L);
-    }
-
-    assertEquals(List.of(2), cluster.state(partition).replicas());
   }
 
   @Test
@@ -114,8 +81,6 @@ class LoadedStandbysTest {
       a_new_controller_keeps_waiting_for_the_new_standby_before_the_old_replica_has_sent_a_heartbeat() {
     host(2);
     cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
-    // Node 2 reports that it is still loading, so the wait for external calls does not apply.
-    cluster.heartbeat(2);
 
     assertEquals(List.of(2, 1), replicasAfterCatchingUp());
   }

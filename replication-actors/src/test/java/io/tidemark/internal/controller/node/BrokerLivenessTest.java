@@ -75,8 +75,7 @@ class BrokerLivenessTest {
             offsetOfBroker1,
             /* wantShutdown= */ false,
             /* loaded= */ List.of(),
-            ClockReading.NONE,
-            /* calling= */ List.of()));
+            ClockReading.NONE));
   }
 
   @Test
@@ -133,8 +132,7 @@ class BrokerLivenessTest {
             behind,
             /* wantShutdown= */ true,
             /* loaded= */ List.of(),
-            ClockReading.NONE,
-            /* calling= */ List.of()));
+            ClockReading.NONE));
 
     for (int second = 0; second < 10; second++) {
       assertEquals(ErrorCode.NONE, controller.errorOf(new ConfirmSession(1, new UUID(1, 1))));

@@ -14,13 +14,11 @@ import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
-import io.tidemark.internal.protocol.controller.ControllerRequest.CheckMachineTypeRemoval;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DeleteTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveMachineType;
-import io.tidemark.internal.protocol.controller.ControllerResponse.RemovalAllowed;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import java.util.List;
@@ -219,8 +217,7 @@ class StateTopicChangesTest {
   void
       a_state_machine_type_is_removed_only_when_no_node_hosts_it_and_late_requests_change_nothing() {
     HostState first = host(1, TOPIC, DeclaredRetention.NONE);
-    RemoveMachineType remove =
-        new RemoveMachineType("cart", topic(TOPIC).id(), List.of(first.host().incarnation()));
+    RemoveMachineType remove = new RemoveMachineType("cart", topic(TOPIC).id());
     assertRejected(remove);
     cluster.reportCrash(1);
     assertRejected(remove);
@@ -239,30 +236,8 @@ class StateTopicChangesTest {
 
   @Test
   void removing_the_locks_state_machine_type_is_rejected() {
-    HostState locks = host(1, TopicName.LOCKS, DeclaredRetention.NONE);
+    host(1, TopicName.LOCKS, DeclaredRetention.NONE);
     restart(1);
-    assertRejected(
-        new RemoveMachineType(
-            "locks", topic(TopicName.LOCKS).id(), List.of(locks.host().incarnation())));
-  }
-
-  @Test
-  void a_state_machine_type_that_was_hosted_again_since_the_removal_check_is_not_removed() {
-    host(1, TOPIC, DeclaredRetention.NONE);
-    var check = new CheckMachineTypeRemoval("cart", topic(TOPIC).id());
-    assertRejected(check);
-    restart(1);
-    RemoveMachineType delayed = removalAfter(check);
-
-    host(1, TOPIC, DeclaredRetention.NONE);
-    restart(1);
-
-    assertRejected(delayed);
-    assertEquals(ErrorCode.NONE, cluster.errorOf(removalAfter(check)));
-  }
-
-  private RemoveMachineType removalAfter(CheckMachineTypeRemoval check) {
-    var allowed = (RemovalAllowed) cluster.request(check);
-    return new RemoveMachineType(check.type(), check.topicId(), allowed.formerHosts());
+    assertRejected(new RemoveMachineType("locks", topic(TopicName.LOCKS).id()));
   }
 }

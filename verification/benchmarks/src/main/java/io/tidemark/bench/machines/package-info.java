@@ -1,8 +1,7 @@
 /**
  * Benchmarks and correctness checks for replicated state machines. {@code MachinesBenchCommand}
  * measures commands and queries with {@code MachineRequestLoad}, while {@code LinearizabilityLoad}
- * checks the replicated map and the locks. {@code WalletTransferLoad} checks messages between state
- * machines. The chaos test uses the last two load generators.
+ * checks the replicated map and the locks. The chaos test uses that load generator, too.
  *
  * <p>The classes whose names end in {@code Extension} run inside the nodes, and define the state
  * machines.

@@ -15,7 +15,6 @@ public final class ChaosWorkloads {
         new TransactionWorkload(),
         new CompactionWorkload(),
         new MachineWorkload(),
-        new TransferWorkload(),
         new EntityWorkload());
   }
 }

@@ -1,12 +1,12 @@
 package io.tidemark.simulation.cli;
 
+import io.tidemark.simulation.AccountChecker;
 import io.tidemark.simulation.ArchiveChecker;
 import io.tidemark.simulation.BackupChecker;
 import io.tidemark.simulation.NodeLifecycleFaults;
 import io.tidemark.simulation.PermanentFault;
 import io.tidemark.simulation.RollingUpgradeWorkload;
 import io.tidemark.simulation.SecondCluster;
-import io.tidemark.simulation.TransferChecker;
 import io.tidemark.simulation.plan.PlannedFault;
 import io.tidemark.simulation.plan.SimulationProfile;
 import java.util.ArrayList;
@@ -91,7 +91,7 @@ final class ExpectedCoverage {
           "fault-wrong-clock",
           "machines-restored",
           "journal-restored",
-          "transfers-after-possible-loss",
+          "accounts-after-possible-loss",
           "machines-after-possible-loss",
           "journal-after-possible-loss");
 
@@ -105,8 +105,8 @@ final class ExpectedCoverage {
       case JOURNAL -> List.of(JOURNAL.split(" "));
       case RELEASES -> List.of("release-deployed", "release-rolled-back", "machine-unreadable");
       case MACHINES -> List.of(MACHINES.split(" "));
-      case TRANSFERS -> List.of(TransferChecker.COVERAGE.split(" "));
-      case TRANSFER_BACKUPS -> List.of("transfers-restored");
+      case LISTS -> List.of(AccountChecker.COVERAGE.split(" "));
+      case LIST_BACKUPS -> List.of("timers-restored");
       case SECOND_CLUSTER -> SecondCluster.COVERAGE;
       case UPGRADES -> RollingUpgradeWorkload.COVERAGE;
       case OPERATIONS -> NodeLifecycleFaults.COVERAGE;

@@ -65,10 +65,9 @@ class SimulationTest {
 
   @Test
   @Tag("share-simulation")
-  void
-      the_transfers_profile_violates_no_invariant_and_covers_poison_messages_deadlines_and_deletions() {
+  void the_lists_profile_violates_no_invariant_and_covers_failed_timers_discards_and_deletions() {
     assertNoViolationAndCovers(
-        SimulationProfile.TRANSFERS, ExpectedCoverage.of(SimulationProfile.TRANSFERS));
+        SimulationProfile.LISTS, ExpectedCoverage.of(SimulationProfile.LISTS));
   }
 
   private static void assertNoViolationAndCovers(SimulationProfile profile, List<String> counters) {
@@ -95,7 +94,7 @@ class SimulationTest {
             SimulationProfile.TRANSACTIONS,
             SimulationProfile.MACHINES,
             SimulationProfile.RELEASES,
-            SimulationProfile.TRANSFER_RELEASES,
+            SimulationProfile.LIST_RELEASES,
             SimulationProfile.JOURNAL,
             SimulationProfile.BACKUP,
             SimulationProfile.COMPACTION,

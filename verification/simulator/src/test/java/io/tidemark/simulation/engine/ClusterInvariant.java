@@ -174,28 +174,10 @@ public enum ClusterInvariant {
    */
   STATE_MACHINES_RECOVER,
 
-  /**
-   * The messages from one state machine to another run at most once, and none overtakes another.
-   */
-  MESSAGES_RUN_ONCE_IN_ORDER,
-
-  /**
-   * Each sent message is pending, is parked for a retry, has run, or was discarded by an operator.
-   */
-  MESSAGES_ARE_NOT_LOST,
-
-  /**
-   * An external call starts only after its commit and outside a restore, and ends in exactly one
-   * outcome.
-   */
-  EXTERNAL_CALLS_HAVE_ONE_OUTCOME,
-
   /** A completely built list contains exactly the state machines that meet its condition. */
   LISTS_MATCH_STATE,
 
-  /**
-   * Once all faults have ended, no message or external call stays pending, and all lists are built.
-   */
+  /** Once all faults have ended, no timer is lost or stays pending, and all lists are built. */
   PENDING_WORK_FINISHES,
 
   // Operations

@@ -12,8 +12,10 @@ public enum SimulationFeature {
   TRANSACTIONS,
   /** Callers of replicated state machines. */
   MACHINES,
-  /** State machines that send each other messages, make external calls and appear in lists. */
-  TRANSFERS,
+  /**
+   * State machines that appear in lists, and whose failed timers an operator retries or discards.
+   */
+  LISTS,
   /** Entities on the replicated journal. */
   JOURNAL,
   /** Each node holds a lease for running entities, and clock rates differ by up to 4 %. */

@@ -113,23 +113,23 @@ public enum SimulationProfile {
       Rates.USUAL,
       SimulationFeature.MACHINES,
       SimulationFeature.RELEASES),
-  TRANSFERS(
+  LISTS(
       /* steps= */ 7_000,
       /* faults= */ 12,
       Rates.USUAL,
       SimulationFeature.ODD,
-      SimulationFeature.TRANSFERS),
-  TRANSFER_RELEASES(
+      SimulationFeature.LISTS),
+  LIST_RELEASES(
       /* steps= */ 9_000,
       /* faults= */ 4,
       Rates.USUAL,
-      SimulationFeature.TRANSFERS,
+      SimulationFeature.LISTS,
       SimulationFeature.RELEASES),
-  TRANSFER_BACKUPS(
+  LIST_BACKUPS(
       /* steps= */ 5_000,
       /* faults= */ 6,
       Rates.USUAL,
-      SimulationFeature.TRANSFERS,
+      SimulationFeature.LISTS,
       SimulationFeature.ARCHIVE,
       SimulationFeature.BACKUP),
   JOURNAL(
@@ -189,18 +189,12 @@ public enum SimulationProfile {
       Rates.NONE,
       SimulationFeature.SCRIPTED,
       SimulationFeature.MACHINES),
-  SCRIPTED_TRANSFERS(
+  SCRIPTED_LIST_BACKUPS(
       /* steps= */ 0,
       /* faults= */ 0,
       Rates.NONE,
       SimulationFeature.SCRIPTED,
-      SimulationFeature.TRANSFERS),
-  SCRIPTED_TRANSFER_BACKUPS(
-      /* steps= */ 0,
-      /* faults= */ 0,
-      Rates.NONE,
-      SimulationFeature.SCRIPTED,
-      SimulationFeature.TRANSFERS,
+      SimulationFeature.LISTS,
       SimulationFeature.ARCHIVE,
       SimulationFeature.BACKUP),
   SCRIPTED_OPERATIONS(

@@ -20,7 +20,7 @@ public record WorkloadAndFaultMix(
           SimulationFeature.RECORDS,
           SimulationFeature.TRANSACTIONS,
           SimulationFeature.MACHINES,
-          SimulationFeature.TRANSFERS,
+          SimulationFeature.LISTS,
           SimulationFeature.JOURNAL);
 
   /**
@@ -59,9 +59,7 @@ public record WorkloadAndFaultMix(
           .mix(random);
     }
     Set<SimulationFeature> traits = EnumSet.of(random.oneOf(CLIENTS));
-    // Transfers need two topics, which costs too much for a further workload.
-    CLIENTS.forEach(
-        it -> add(traits, random.happens(0.15) && it != SimulationFeature.TRANSFERS, it));
+    CLIENTS.forEach(it -> add(traits, random.happens(0.15), it));
     add(traits, random.happens(0.2), SimulationFeature.LEASES);
     add(traits, random.happens(0.15), SimulationFeature.UPGRADES);
     add(traits, hasMachines(traits) && random.happens(0.4), SimulationFeature.RELEASES);
@@ -96,8 +94,7 @@ public record WorkloadAndFaultMix(
   }
 
   private static boolean hasMachines(Set<SimulationFeature> traits) {
-    return traits.contains(SimulationFeature.MACHINES)
-        || traits.contains(SimulationFeature.TRANSFERS);
+    return traits.contains(SimulationFeature.MACHINES) || traits.contains(SimulationFeature.LISTS);
   }
 
   boolean hasMachines() {

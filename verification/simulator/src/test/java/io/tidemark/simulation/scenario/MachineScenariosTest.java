@@ -595,7 +595,7 @@ class MachineScenariosTest {
     Call timer = await(client.startFailingTimer(ID, TIMER_KEY, /* failForMs= */ 25_000));
     runForMillis(10_000);
     sim.machines.runUntil(() -> statusOn(leader()).parked() == 1);
-    assertEquals(4, statusOn(leader()).oldestParked().attempts());
+    assertEquals(4, statusOn(leader()).oldestParked().get(0).attempts());
     compactAndRestartAll();
     sim.machines.runUntil(() -> hasFired(timer));
     runForMillis(1_000);

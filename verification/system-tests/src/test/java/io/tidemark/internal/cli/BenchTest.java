@@ -112,8 +112,6 @@ class BenchTest {
             "transactions: partial",
             "compaction: stale",
             "machines: notLinearizable 1",
-            "transfers: lost 1",
-            "transfers: duplicates 1",
             "entities: overlap",
             "entities: lost",
             "cluster: healthyNodesEnded",

@@ -56,7 +56,7 @@ class DashboardBrowserTest {
       page.await("h1", IN_SYNC);
       browseTopics(page);
       browseRecordsAndEntities(page);
-      repairOrder(page);
+      retryAndDiscardTimer(page);
       resetGroup(page);
       backUp(page);
       watchKill(page, victim);
@@ -127,20 +127,19 @@ class DashboardBrowserTest {
     page.await("#note", "A change lasts");
   }
 
-  private void repairOrder(Chromium page) throws Exception {
+  private void retryAndDiscardTimer(Chromium page) throws Exception {
     var orders = Machines.connect(nodes.system(), nodes.addresses()).init(ShopOrders.TYPE);
-    await(orders.refFor("4711").ask(new ShopOrders.Place("<b>Ada</b>", "hamlet")));
+    await(orders.refFor("4711").ask(new ShopOrders.Place("<b>Ada</b>", "lear")));
     page.screen(1280, 1200, "light");
     page.type("nav [href='#machine']", ENTER);
     page.type("#inspect [name=type]", "order", ENTER);
-    page.await("#problems", "1 call (Charge) of type 'order' is parked");
-    page.await("#table", "the bank is closed");
+    page.await("#problems", "1 timer of type 'order' is parked");
+    page.await("#table", "no price for the show lear");
     page.screenshot("dashboard-parked");
 
     page.type("#table a", ENTER);
     page.await("#table", "\"buyer\": \"<b>Ada</b>\"");
-    page.await("#table", "timer 'deadline'");
-    page.await(".work pre", "ShopOrders.charge");
+    page.await("#table", "Parked timers");
     page.screenshot("dashboard-machine");
     page.screen(390, 1600, "dark");
     assertEquals("true", page.evaluate("document.documentElement.scrollWidth <= innerWidth"));
@@ -151,8 +150,9 @@ class DashboardBrowserTest {
     page.await("#outcome", "The next attempt has started");
     page.type("[data-change=discard]", ENTER);
     page.type("#yes", ENTER);
-    page.await("#outcome", "The work is discarded");
-    page.await(".work li", "timer 'deadline'");
+    page.await("#outcome", "The timer is discarded");
+    Polling.untilContains(
+        () -> page.evaluate("document.querySelector('#table table') === null"), "true");
   }
 
   private void resetGroup(Chromium page) throws Exception {

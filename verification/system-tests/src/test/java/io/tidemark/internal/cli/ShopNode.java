@@ -71,7 +71,7 @@ public final class ShopNode {
         .pollInterval(Duration.ofMillis(200))
         .until(() -> !Node.of(system).broker().image().partitionsOf(OrdersTopic.NAME).isEmpty());
     Machines.get(system).init(SHOW);
-    ShopOrders.start(Machines.get(system));
+    Machines.get(system).init(ShopOrders.TYPE);
     if (node.brokerId() == 1) {
       fillCart(system);
     }

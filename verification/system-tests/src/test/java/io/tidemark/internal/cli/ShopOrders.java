@@ -1,22 +1,17 @@
 package io.tidemark.internal.cli;
 
+import akka.Done;
 import io.tidemark.machines.Command;
-import io.tidemark.machines.ExternalCall;
-import io.tidemark.machines.ExternalCalls;
+import io.tidemark.machines.Effect;
+import io.tidemark.machines.Effects;
 import io.tidemark.machines.MachineType;
-import io.tidemark.machines.Machines;
-import java.net.ConnectException;
 import java.time.Duration;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 
-/** Orders whose payment always fails. */
+/** Orders whose timer fails, and is therefore parked, unless they are for the show "hamlet". */
 final class ShopOrders {
-  record Place(String buyer, String show) implements Command<Order, Boolean> {}
+  record Place(String buyer, String show) implements Command<Order, Done> {}
 
-  record Expire() implements Command<Order, Boolean> {}
-
-  record Charge(String order, int cents) implements ExternalCall<Boolean> {}
+  record Confirm() implements Command<Order, Done> {}
 
   record Placed(String buyer, String show) {}
 
@@ -24,28 +19,26 @@ final class ShopOrders {
 
   static final MachineType<Placed, Order> TYPE =
       MachineType.<Placed, Order>of("order", new Order("", ""))
-          .onCommand(
-              Place.class,
-              (order, it, effect) ->
-                  effect
-                      .persist(new Placed(it.buyer(), it.show()))
-                      .startTimer("deadline", new Expire(), Duration.ofHours(1))
-                      .call("card", new Charge(effect.machineId(), 4_200))
-                      .thenReply(after -> true))
-          .onResult(
-              Charge.class, (order, sent, isPaid, effect) -> effect.none().cancelTimer("deadline"))
-          .onFailure(Charge.class, (order, sent, failure, effect) -> effect.none())
-          .onCommand(Expire.class, (order, it, effect) -> effect.reply(true))
-          .onEvent(Placed.class, (order, it) -> new Order(it.buyer(), it.show()))
-          .withPartitions(1);
+          .onCommand(Place.class, ShopOrders::place)
+          .onCommand(Confirm.class, ShopOrders::confirm)
+          .onEvent(Placed.class, (order, event) -> new Order(event.buyer(), event.show()))
+          .withPartitions(3);
 
   private ShopOrders() {}
 
-  static void start(Machines machines) {
-    machines.init(TYPE, ExternalCalls.on(Charge.class, ShopOrders::charge));
+  private static Effect<Placed, Order, Done> place(
+      Order order, Place command, Effects<Placed, Order> effects) {
+    return effects
+        .persist(new Placed(command.buyer(), command.show()))
+        .startTimer("confirmation", new Confirm(), Duration.ZERO)
+        .thenReply(after -> Done.done());
   }
 
-  private static CompletionStage<Boolean> charge(Charge it) {
-    return CompletableFuture.failedFuture(new ConnectException("the bank is closed"));
+  private static Effect<Placed, Order, Done> confirm(
+      Order order, Confirm command, Effects<Placed, Order> effects) {
+    if (!order.show().equals("hamlet")) {
+      throw new IllegalStateException("no price for the show " + order.show());
+    }
+    return effects.reply(Done.done());
   }
 }

@@ -4,32 +4,28 @@ import static io.tidemark.internal.cli.admin.DashboardApiClient.urlEncode;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import io.tidemark.internal.text.EscapingPrinter;
-import io.tidemark.machines.internal.core.MachineTypeDescription;
-import io.tidemark.machines.internal.core.ParkedWorkPage;
-import io.tidemark.machines.internal.core.model.MachineView;
+import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
 import io.tidemark.management.internal.status.QuantityFormatter;
 import java.io.IOException;
 import java.util.concurrent.Callable;
-import java.util.function.Consumer;
-import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code tidemark machine}, with which operators inspect and repair replicated state
- * machines through a node's HTTP management port.
+ * Implements {@code tidemark machine}, with which operators inspect replicated state machines
+ * through a node's HTTP management port.
  *
- * <p>It shows a state machine's state and history, and sends commands that the application allows
- * operators to send. It also lists, retries or discards parked work, that is, timers, messages and
- * external calls that have failed and are kept until they succeed or are discarded.
+ * <p>It shows a state machine's current state, and the IDs in a type's lists. It also lists,
+ * retries or discards parked timers, that is, timers whose command has failed and which are kept
+ * until they succeed or are discarded.
  */
 @Command(
     name = "machine",
     description = {
-      "Shows a state machine's state, what it is waiting for, and its timeline. Without an ID, it lists the type's parked work.",
-      "To retry, discard or send a command, the node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
+      "Shows a state machine's current state and its parked (failed) timers. Without an ID, it lists up to 1,000 parked timers of the type.",
+      "To retry or discard a timer, the node must allow changes (node --http-allow-changes). If the dashboard has a password, put it into the variable TIDEMARK_PASSWORD."
     })
 public final class MachineCommand implements Callable<Integer> {
   @CommandLine.Spec private CommandLine.Model.CommandSpec spec;
@@ -48,37 +44,14 @@ public final class MachineCommand implements Callable<Integer> {
   @Option(
       names = "--retry",
       paramLabel = "KEY",
-      description = "Starts the next attempt of this parked work now. Can be repeated.")
+      description = "Starts the next attempt of this parked timer now. Can be repeated.")
   private String[] keysToRetry = {};
 
   @Option(
       names = "--discard",
       paramLabel = "KEY",
-      description =
-          "Removes this parked work for good, and runs its onFailure handler. Can be repeated.")
+      description = "Removes this parked timer for good. Can be repeated.")
   private String[] keysToDiscard = {};
-
-  @Option(
-      names = "--discard-messages-to",
-      paramLabel = "RECEIVER",
-      description =
-          "Removes the pending messages of all state machines to a type that does not exist.")
-  private String receiverType = "";
-
-  @Option(
-      names = "--cause",
-      paramLabel = "CAUSE",
-      description = "Selects the parked work with this cause. 'tidemark status' prints the causes.")
-  private String cause = "";
-
-  @Option(names = "--retry-all", description = "Retries all work that --cause selects.")
-  private boolean retryAll;
-
-  @Option(names = "--discard-all", description = "Discards all work that --cause selects.")
-  private boolean discardAll;
-
-  @Option(names = "--describe", description = "Prints the type's lists and operator commands.")
-  private boolean describe;
 
   @Option(
       names = "--list",
@@ -93,27 +66,16 @@ public final class MachineCommand implements Callable<Integer> {
   private String prefix = "";
 
   @Option(
-      names = "--send",
-      paramLabel = "COMMAND",
-      description =
-          "Sends a command that the type has declared for operators, and prints the reply.")
-  private String command = "";
-
-  @Option(
-      names = "--body",
-      paramLabel = "JSON",
-      description = "The fields of the command for --send. The default is {}.")
-  private String body = "";
-
-  @Option(
       names = "--from",
       paramLabel = "CURSOR",
-      description = "Shows the next page, from the cursor that the previous page printed.")
+      description =
+          "Shows the next page of --list, from the cursor that the previous page printed.")
   private String fromCursor = "";
 
   @Option(
       names = "--json",
-      description = "Prints one line of JSON; for parked work or a list, one line for each item.")
+      description =
+          "Prints one line of JSON; for a type's parked timers or a list, one line for each item.")
   private boolean json;
 
   @Override
@@ -125,22 +87,6 @@ public final class MachineCommand implements Callable<Integer> {
           retryOrDiscard("PUT", keysToRetry, "Retrying")
               + retryOrDiscard("DELETE", keysToDiscard, "Discarded");
       return missingKeys == 0 ? 0 : 1;
-    } else if (retryAll || discardAll) {
-      long changedItems = retryOrDiscardAll();
-      return changedItems > 0 ? 0 : 1;
-    } else if (!receiverType.isEmpty()) {
-      JsonNode count =
-          api.requestField(
-              "DELETE", pathTo("parked") + "&to=" + urlEncode(receiverType), "discarded");
-      EscapingPrinter.out()
-          .printf("Discarded %s messages to type '%s'%n", count.asLong(), receiverType);
-    } else if (!command.isEmpty()) {
-      String query = "&command=%s&json=%s".formatted(urlEncode(command), urlEncode(body));
-      JsonNode response = api.request("PUT", pathTo("command") + query, "reply");
-      EscapingPrinter.out()
-          .println(json ? response.toString() : "Reply: " + response.get("reply").asText());
-    } else if (describe) {
-      showType();
     } else if (!listName.isEmpty()) {
       showList();
     } else if (id.isEmpty()) {
@@ -151,32 +97,12 @@ public final class MachineCommand implements Callable<Integer> {
     return 0;
   }
 
-  /**
-   * Rejects conflicting or incomplete options. Silently ignoring one could discard more work than
-   * the operator intended.
-   */
+  /** Rejects conflicting or incomplete options, so that none is silently ignored. */
   private void checkOptions(boolean changesKeys) {
-    long machineActions = countTrue(changesKeys, !command.isEmpty());
-    long typeActions =
-        countTrue(!cause.isEmpty(), !receiverType.isEmpty(), !listName.isEmpty(), describe);
-    require(
-        machineActions + typeActions <= 1 && !(retryAll && discardAll),
-        "These options cannot be combined; choose one action");
-    require(
-        machineActions == 0 || !id.isEmpty(),
-        "--retry, --discard and --send need the state machine's ID");
-    require(
-        typeActions == 0 || id.isEmpty(),
-        "--cause, --list, --describe and --discard-messages-to concern the whole type; give no ID");
-    require(
-        !(retryAll || discardAll) || !cause.isEmpty(),
-        "--retry-all and --discard-all need --cause");
+    require(!changesKeys || !id.isEmpty(), "--retry and --discard need the state machine's ID");
+    require(listName.isEmpty() || id.isEmpty(), "--list concerns the whole type; give no ID");
     require(prefix.isEmpty() || !listName.isEmpty(), "--prefix needs --list");
-    require(body.isEmpty() || !command.isEmpty(), "--body needs --send");
-  }
-
-  private static long countTrue(Boolean... conditions) {
-    return Stream.of(conditions).filter(it -> it).count();
+    require(fromCursor.isEmpty() || !listName.isEmpty(), "--from needs --list");
   }
 
   /** Fails the command with a usage error unless the condition holds. */
@@ -184,50 +110,6 @@ public final class MachineCommand implements Callable<Integer> {
     if (!condition) {
       throw new CommandLine.ParameterException(spec.commandLine(), message);
     }
-  }
-
-  /**
-   * Retries or discards all parked work with the selected cause, page by page, and returns the
-   * number of affected items.
-   */
-  private long retryOrDiscardAll() throws IOException {
-    long changed = 0;
-    String cursor = fromCursor;
-    try {
-      do {
-        JsonNode page = api.request(retryAll ? "PUT" : "DELETE", parkedPath(cursor), "changed");
-        changed += page.get("changed").asLong();
-        cursor = page.get("next").asText();
-      } while (!cursor.isEmpty());
-    } finally {
-      // Print the count even after a failure, because the earlier pages have already been changed.
-      EscapingPrinter.out()
-          .printf(
-              "%s %s with cause %s%n",
-              retryAll ? "Retried" : "Discarded", QuantityFormatter.count(changed, "item"), cause);
-    }
-    return changed;
-  }
-
-  private void showType() throws IOException {
-    JsonNode response = api.request("GET", pathTo("type"), "lists");
-    print(
-        response,
-        MachineTypeDescription.class,
-        description -> {
-          EscapingPrinter.out()
-              .println(
-                  "Lists: "
-                      + (description.lists().isEmpty()
-                          ? "none"
-                          : String.join(", ", description.lists())));
-          EscapingPrinter.out()
-              .println("Operator commands:" + (description.commands().isEmpty() ? " none" : ""));
-          description
-              .commands()
-              .forEach(
-                  (name, template) -> EscapingPrinter.out().printf("  %s %s%n", name, template));
-        });
   }
 
   private void showList() throws IOException {
@@ -241,33 +123,37 @@ public final class MachineCommand implements Callable<Integer> {
   }
 
   private void showParked() throws IOException {
-    JsonNode page = api.request("GET", parkedPath(fromCursor), "parked");
-    for (JsonNode item : page.get("parked")) {
-      print(item, ParkedWorkPage.Item.class, MachineViewPrinter::printParked);
+    JsonNode timers = api.requestField("GET", pathTo("parked"), "parked");
+    for (JsonNode timer : timers) {
+      EscapingPrinter.out().println(json ? timer.toString() : formatTimer(timer));
     }
     EscapingPrinter.err()
-        .printf("Parked work of type '%s': %s listed%n", type, page.get("parked").size());
-    printCursor(page.get("next"));
+        .printf(
+            "Listed %s of type '%s'%n",
+            QuantityFormatter.count(timers.size(), "parked timer"), type);
   }
 
   private void showMachine() throws IOException {
-    JsonNode machine =
-        api.requestField("GET", pathTo("machine") + "&from=" + urlEncode(fromCursor), "machine");
-    print(machine, MachineView.class, MachineViewPrinter::printMachine);
-    printCursor(machine.at("/timeline/older"));
+    JsonNode machine = api.request("GET", pathTo("machine"), "state");
+    if (json) {
+      EscapingPrinter.out().println(machine);
+      return;
+    }
+    String state = machine.get("stateType").asText() + " " + machine.get("state").asText();
+    EscapingPrinter.out().println("State: " + state.strip());
+    if (!machine.get("parked").isEmpty()) {
+      EscapingPrinter.out().println("Parked timers:");
+    }
+    for (JsonNode timer : machine.get("parked")) {
+      EscapingPrinter.out().println("  " + formatTimer(timer));
+    }
   }
 
-  /**
-   * Prints a value as it is for {@code --json}, and otherwise deserializes it and prints it as
-   * text.
-   */
-  private <T> void print(JsonNode value, Class<T> valueClass, Consumer<T> textPrinter)
-      throws IOException {
-    if (json) {
-      EscapingPrinter.out().println(value);
-    } else {
-      textPrinter.accept(DashboardApiClient.convert(value, valueClass));
-    }
+  /** Formats a parked timer as one line: the state machine's ID, key, command and last failure. */
+  private static String formatTimer(JsonNode json) throws IOException {
+    ParkedWorkEntry timer = DashboardApiClient.convert(json, ParkedWorkEntry.class);
+    return "%s  %s  %s  attempt %s: %s"
+        .formatted(timer.id(), timer.key(), timer.command(), timer.attempts(), timer.reason());
   }
 
   /**
@@ -281,17 +167,14 @@ public final class MachineCommand implements Callable<Integer> {
     }
   }
 
-  private String parkedPath(String cursor) {
-    return pathTo("parked") + "&cause=" + urlEncode(cause) + "&from=" + urlEncode(cursor);
-  }
-
   /** Returns the path of an API endpoint, with the state machine's type and ID as its query. */
   private String pathTo(String endpoint) {
     return "%s?type=%s&id=%s".formatted(endpoint, urlEncode(type), urlEncode(id));
   }
 
   /**
-   * Retries or discards the parked work with these keys, and returns how many keys were not found.
+   * Retries or discards the parked timers with these keys, and returns how many keys were not
+   * found.
    */
   private int retryOrDiscard(String method, String[] keys, String verb) throws IOException {
     int missing = 0;
@@ -301,7 +184,7 @@ public final class MachineCommand implements Callable<Integer> {
         EscapingPrinter.out().printf("%s '%s' of state machine '%s'%n", verb, key, id);
       } else {
         EscapingPrinter.err()
-            .printf("State machine '%s' has no parked work with the key '%s'%n", id, key);
+            .printf("State machine '%s' has no parked timer with the key '%s'%n", id, key);
         missing++;
       }
     }

@@ -9,7 +9,7 @@ import picocli.CommandLine.Command;
 /**
  * Implements {@code tidemark remove-machine-type}, which permanently deletes all state machines of
  * a type that the application has retired. The cluster rejects the request while any node still
- * runs that type, or while the type has parked or undelivered messages.
+ * runs that type.
  */
 @Command(
     name = "remove-machine-type",

@@ -33,11 +33,6 @@ final class StatusFormatter {
     for (Problem problem : status.problems()) {
       lines.add("%-9s %s".formatted(problem.severity(), problem.text()));
       lines.add("%-9s What to do: %s".formatted("", problem.advice()));
-      if (problem.work() != null) {
-        lines.add(
-            "%-9s List it with 'tidemark machine %s --cause %s', and add --retry-all or --discard-all."
-                .formatted("", problem.work().type(), problem.work().cause()));
-      }
       lines.add("");
     }
     // Fit the first column to the IDs, which are long for nodes without storage.
@@ -69,12 +64,11 @@ final class StatusFormatter {
       lines.add(
           String.format(
               Locale.ROOT,
-              "Machine type '%s': %,d state machines, %,d timers, %,d pending, %,d parked;"
+              "Machine type '%s': %,d state machines, %,d timers, %,d parked;"
                   + " %d of %d partitions led, %d of %d replicas loaded",
               summary.type(),
               summary.machines(),
               summary.timers(),
-              summary.pending(),
               summary.parked(),
               summary.led(),
               summary.partitions(),

@@ -1,6 +1,8 @@
 package io.tidemark.internal.cli.admin;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -14,11 +16,17 @@ import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
 import io.tidemark.machines.Query;
 import io.tidemark.management.TidemarkDashboard;
+import io.tidemark.recipes.Locks;
+import io.tidemark.recipes.Schedule;
+import io.tidemark.recipes.ScheduledJob;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintStream;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
@@ -74,6 +82,11 @@ class MachineCommandTest {
   }
 
   private MachineSet<?, Long> deploy(MachineType<Charged, Long> release) {
+    restartNode();
+    return Machines.get(TIDEMARK.node(1)).init(release);
+  }
+
+  private void restartNode() {
     TIDEMARK.kill(1);
     TIDEMARK.restart(1);
     var node = TIDEMARK.node(1);
@@ -82,7 +95,6 @@ class MachineCommandTest {
             .newServerAt("127.0.0.1", 0)
             .bind(new TidemarkDashboard(node).routes("ada", false));
     at = "127.0.0.1:" + join(server).localAddress().getPort();
-    return Machines.get(node).init(release);
   }
 
   private void awaitParked(int count) {
@@ -112,9 +124,14 @@ class MachineCommandTest {
     assertTrue(Stream.of(texts).allMatch(shown::contains), shown);
   }
 
+  private String awaitStatus(String text) {
+    return await()
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> execute(code -> {}, "status", "--at", at), it -> it.contains(text));
+  }
+
   @Test
-  void
-      the_cli_pages_through_state_machine_ids_sends_a_command_and_discards_failed_timers_by_cause() {
+  void the_cli_pages_through_state_machine_ids_and_lists_at_most_1000_parked_timers() {
     type = "invoices";
     MachineSet<?, Long> invoices =
         deploy(
@@ -132,32 +149,55 @@ class MachineCommandTest {
                       throw new IllegalStateException("cannot charge " + effect.machineId());
                     })
                 .onEvent(Charged.class, (count, it) -> count + 1)
-                .withList("all", count -> true)
-                .withOperatorCommand(Plan.class));
-    List<String> ids = IntStream.range(100, 300).mapToObj(it -> "i" + it).toList();
+                .withList("all", count -> true));
+    List<String> ids = IntStream.range(1_000, 2_100).mapToObj(it -> "i" + it).toList();
     ids.stream().map(id -> invoices.refFor(id).ask(new Plan(0))).toList().forEach(it -> join(it));
 
-    assertThat(run(0, "--describe")).contains("Lists: all", "Plan {\"delayMs\":0}");
     assertThat(run(0, "--list", "all").lines()).isEqualTo(ids.subList(0, 50));
-    assertThat(run(0, "--list", "all", "--from=i149").lines()).isEqualTo(ids.subList(50, 100));
-    assertThat(run(0, "--list", "all", "--prefix", "i29").lines()).hasSize(10);
-    assertThat(run(0, "i100", "--send", "Plan", "--body", "{\"delayMs\": 3600000}"))
-        .contains("Reply: 2");
-    run(1, "i100", "--send", "Charge");
+    assertThat(run(0, "--list", "all", "--from=i1049").lines()).isEqualTo(ids.subList(50, 100));
+    assertThat(run(0, "--list", "all", "--prefix", "i129").lines()).hasSize(10);
+    run(Main.USAGE_EXIT_CODE, "i1000", "--list", "all");
+    run(Main.USAGE_EXIT_CODE, "--from=i1049");
 
-    String status =
-        await()
-            .atMost(Duration.ofMinutes(1))
-            .until(
-                () -> execute(code -> {}, "status", "--at", at),
-                it -> it.contains("199 timers (Charge) of type 'invoices'"));
-    String cause = status.replaceAll("(?s).*invoices --cause (\\w+).*", "$1");
-    run(Main.USAGE_EXIT_CODE, "--discard-all");
-    run(Main.USAGE_EXIT_CODE, "i101", "--cause", cause, "--discard-all");
-    assertThat(run(0, "--cause", cause)).contains("cannot charge");
-    assertThat(run(0, "--cause", cause, "--retry-all")).contains("Retried 199 items");
-    assertThat(run(0, "--cause", cause, "--discard-all")).contains("Discarded 199 items");
-    assertShows("i101", "Waiting for: nothing", "timer 'pay' discarded by an operator");
+    assertThat(awaitStatus("1,100 timers of type 'invoices' are parked"))
+        .contains("For example, timer 'pay' (Charge) of state machine 'i", "cannot charge");
+    assertThat(run(0).lines()).hasSize(1_000).allMatch(line -> line.contains("cannot charge"));
+    assertThat(run(0, "i1001").lines())
+        .satisfiesExactly(
+            line -> assertThat(line).isEqualTo("State: Long 1"),
+            line -> assertThat(line).isEqualTo("Parked timers:"),
+            line -> assertThat(line).matches("  i1001  pay  Charge  attempt .*charge i1001.*"));
+
+    run(0, "i1001", "--discard", "pay");
+    assertThat(run(0, "i1001")).doesNotContain("Parked");
+    awaitStatus("1,099 timers of type 'invoices' are parked");
+  }
+
+  @Test
+  void retrying_an_overdue_job_repeats_its_run_and_a_failing_job_does_not_hide_it() {
+    type = "tidemark.jobs";
+    restartNode();
+    Locks locks = Locks.get(TIDEMARK.node(1));
+    Schedule schedule = Schedule.every(Duration.ofSeconds(1));
+    CompletableFuture<Instant> hungRun = new CompletableFuture<>();
+    CompletableFuture<Instant> nextRun = new CompletableFuture<>();
+    ScheduledJob.start(
+        locks, "export", schedule, run -> failedFuture(new IOException("the disk is full")));
+    ScheduledJob.start(
+        locks,
+        "report",
+        schedule,
+        run ->
+            hungRun.complete(run.due())
+                ? new CompletableFuture<>()
+                : completedFuture(nextRun.complete(run.due())));
+
+    assertThat(awaitStatus("scheduled job is overdue"))
+        .contains("job 'report'", "scheduled job is failing", "the disk is full");
+    assertThat(run(0)).contains("export  run  FailedRun", "report  overdue  OverdueRun");
+
+    run(0, "report", "--retry", "overdue");
+    assertThat(nextRun).succeedsWithin(Duration.ofMinutes(1)).isEqualTo(join(hungRun));
   }
 
   @Test
@@ -169,15 +209,16 @@ class MachineCommandTest {
     join(faulty.refFor(GONE).ask(new Plan(0)));
     join(faulty.refFor("later").ask(new Plan(3_600_000)));
     awaitParked(5);
-    assertShows(
-        "ann",
-        "timer 'pay': Charge",
-        "PARKED",
-        "a bug",
-        "  at io.tidemark.internal.cli.admin.MachineCommandTest");
-    assertShows(GONE, "PARKED");
-    assertShows("@pom.xml", "PARKED");
-    assertShows("later", "pending, stored ", ", runs ");
+    assertShows("ann", "ann  pay  Charge  attempt ", "a bug");
+    assertShows(GONE, "Parked timers:");
+    assertShows("@pom.xml", "Parked timers:");
+    assertThat(run(0, "later")).startsWith("State: ").doesNotContain("Parked");
+    assertThat(run(0, "--json").lines())
+        .hasSize(5)
+        .anyMatch(
+            line ->
+                line.matches(
+                    "\\{\"id\":\"ann\",\"key\":\"pay\",\"command\":\"Charge\",\"attempts\":\\d+,\"reason\":\".*a bug.*\"}"));
 
     deploy(OLDER);
     awaitParked(5);
@@ -187,16 +228,17 @@ class MachineCommandTest {
     run(0, GONE, "--discard", "pay");
     run(1, "later", "--discard", "pay");
     run(Main.USAGE_EXIT_CODE, "--discard", "pay");
-    run(Main.USAGE_EXIT_CODE, "ann", "--discard-messages-to", "removed");
-    assertThat(run(0, "--discard-messages-to", "removed")).contains("Discarded 0 messages");
 
     MachineSet<?, Long> fixed = deploy(newer(false));
     for (String id : kept) {
       await().atMost(Duration.ofMinutes(1)).until(() -> join(fixed.refFor(id).ask(new Get())) == 1);
     }
     awaitParked(0);
-    assertShows("ann", "Waiting for: nothing", "Charged {}", "timer 'pay' fired");
-    assertThat(run(0, "ann", "--json")).contains("\"state\":\"1\"");
+    assertThat(run(0, "ann", "--json")).contains("\"state\":\"1\"", "\"parked\":[]");
     assertEquals(0, join(fixed.refFor(GONE).ask(new Get())));
+
+    // A release without the event's handler cannot compute the state.
+    deploy(MachineType.of("billing", 0L));
+    assertThat(run(1, "ann")).isEmpty();
   }
 }

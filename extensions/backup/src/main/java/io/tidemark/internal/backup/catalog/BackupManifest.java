@@ -41,7 +41,7 @@ public record BackupManifest(
     Map<PartitionId, PartitionRange> partitions,
     Map<PartitionId, Long> older) {
 
-  private static final byte VERSION = 8;
+  private static final byte VERSION = 9;
   private static final int HEADER_BYTES = 1 + 4 * Long.BYTES + 2 * Integer.BYTES;
   private static final int PARTITION_BYTES = 6 * Long.BYTES + 2 * Integer.BYTES;
 

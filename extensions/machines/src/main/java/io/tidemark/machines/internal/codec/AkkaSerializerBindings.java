@@ -1,9 +1,11 @@
 package io.tidemark.machines.internal.codec;
 
+import akka.actor.typed.ActorSystem;
 import akka.serialization.DisabledJavaSerializer;
 import akka.serialization.JavaSerializer;
 import akka.serialization.Serialization;
 import akka.serialization.Serialization$;
+import akka.serialization.SerializationExtension;
 import akka.serialization.Serializer;
 import akka.serialization.SerializerWithStringManifest;
 import com.fasterxml.jackson.databind.JavaType;
@@ -68,7 +70,17 @@ public final class AkkaSerializerBindings {
   /** The manifests that have passed validation, which is too slow to repeat for each request. */
   private final Set<Manifest> validatedManifests = ConcurrentHashMap.newKeySet();
 
-  public AkkaSerializerBindings(@Nullable Serialization serialization, ClassLoader loader) {
+  /** Uses the serializer bindings and the class loader of an actor system. */
+  public AkkaSerializerBindings(ActorSystem<?> system) {
+    this(SerializationExtension.get(system.classicSystem()), system.dynamicAccess().classLoader());
+  }
+
+  /** Creates an instance without bindings, so that all values are stored as JSON. */
+  public AkkaSerializerBindings(ClassLoader loader) {
+    this(null, loader);
+  }
+
+  private AkkaSerializerBindings(@Nullable Serialization serialization, ClassLoader loader) {
     this.serialization = serialization;
     this.loader = loader;
   }

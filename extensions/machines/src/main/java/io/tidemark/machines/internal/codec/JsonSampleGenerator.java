@@ -17,13 +17,10 @@ import java.util.stream.Stream;
 
 /**
  * Generates example JSON for one of the application's classes. {@code AmbiguousSchemaChangeCheck}
- * uses examples to test schema changes, and operators get them as templates for commands. The
- * output is deterministic, and the number passed to the constructor selects one of several
- * examples.
+ * uses examples to test schema changes. The output is deterministic, and the number passed to the
+ * constructor selects one of several examples.
  */
 final class JsonSampleGenerator implements JsonFormat.Sampler {
-  /** The sample number for an operator's template, which always takes the first choice. */
-  private static final int TEMPLATE = -1;
 
   private static final int MAX_DEPTH = 6;
   private static final int MAX_VALUES = 500;
@@ -66,13 +63,6 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
     this.formats = formats;
     this.sampleNumber = sampleNumber;
     texts.addAll(constants);
-  }
-
-  /** Returns JSON for a person to fill in, with empty strings and zeros where the types allow. */
-  static String templateOf(JsonFormat format, JsonFormatResolver formats) {
-    JsonSampleGenerator generator = new JsonSampleGenerator(TEMPLATE, List.of(), formats);
-    generator.texts.addAll(0, List.of("", "false", "0"));
-    return generator.sampleOf(format);
   }
 
   static Stream<String> enumConstantNames(Class<?> type) {
@@ -126,7 +116,7 @@ final class JsonSampleGenerator implements JsonFormat.Sampler {
     if (candidates.isEmpty()) {
       return Optional.empty();
     }
-    int index = sampleNumber == TEMPLATE ? 0 : (sampleNumber + valueCount) % candidates.size();
+    int index = (sampleNumber + valueCount) % candidates.size();
     return Optional.of(candidates.get(index));
   }
 

@@ -109,11 +109,6 @@ public final class ValueCodec {
               changes.after(version), PolymorphicFormat.UndeclaredClasses.ALL, bindings.loader()));
     }
 
-    /** Returns the formats for untrusted JSON that has the fields of the current classes. */
-    JsonFormatResolver newestUntrustedFormats() {
-      return untrustedFormats.lastEntry().getValue();
-    }
-
     /**
      * Rejects a schema change that would have no effect, for example on a class with its own
      * serializer.
@@ -163,15 +158,6 @@ public final class ValueCodec {
           PolymorphicFormat.UndeclaredClasses.NONE);
     }
 
-    public ValueCodec forExternalCalls(Collection<Class<?>> classes) {
-      return create(
-          "a call",
-          false,
-          TypeIntrospection.javaTypeOf(Object.class),
-          classes,
-          PolymorphicFormat.UndeclaredClasses.NONE);
-    }
-
     /**
      * Returns a codec for states, which declares the empty state's class and the other
      * implementations of its sealed supertypes.
@@ -197,7 +183,7 @@ public final class ValueCodec {
           PolymorphicFormat.UndeclaredClasses.ALL);
     }
 
-    /** Returns a codec for the replies to one class of command, query or external call. */
+    /** Returns a codec for the replies to one class of command or query. */
     public ValueCodec forReplies(Class<?> requestClass, JavaType declared) {
       return forDeclaredType(
           "the reply to " + requestClass.getSimpleName(),
@@ -397,7 +383,7 @@ public final class ValueCodec {
     }
   }
 
-  /** Deserializes a command, query, external call, event or state, none of which may be null. */
+  /** Deserializes a command, query, event or state, none of which may be null. */
   public Object decodeNonNull(Payload payload) {
     Object value = decode(payload);
     if (value == null) {

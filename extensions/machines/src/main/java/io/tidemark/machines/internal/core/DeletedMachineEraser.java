@@ -136,11 +136,11 @@ record DeletedMachineEraser<S>(
     String machineId = machine.id();
     if (machine.offset() < 0) {
       eraseIfDeletedByFormerRelease(machine);
-      appendTimer.accept(firedTimer.tombstoneAfterFiring());
+      appendTimer.accept(firedTimer.tombstone());
     } else if (parts.store.testState(machine, this::mayAppendTombstone)) {
       parts.lists.append(parts.lists.computeChanges(machine, parts.store.empty.stateOf(machineId)));
       appendTombstone(machineId);
-      appendTimer.accept(firedTimer.tombstoneAfterFiring());
+      appendTimer.accept(firedTimer.tombstone());
     } else {
       boolean isEmpty = parts.store.testState(machine, this::hasEmptyState);
       Runnable onEventsErased =
@@ -148,7 +148,7 @@ record DeletedMachineEraser<S>(
               appendTimer.accept(
                   isEmpty
                       ? newEraseTimer(machineId, ERASE_ID_COMMAND, RETRY_ID_MS)
-                      : firedTimer.tombstoneAfterFiring());
+                      : firedTimer.tombstone());
       if (hasEvents) {
         // Keep a timer, because a large snapshot may be postponed, or interrupted by a failover.
         appendTimer.accept(newEraseTimer(machineId, ERASE_EVENTS_COMMAND, RETRY_EVENTS_MS));

@@ -3,7 +3,6 @@ package io.tidemark.machines.internal.core;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.TopicName;
-import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.standby.ReleaseCheckStatus;
@@ -14,10 +13,6 @@ import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.machines.internal.core.idempotency.IdempotencyKeyRecord;
 import io.tidemark.machines.internal.core.lists.ListRecord;
-import io.tidemark.machines.internal.core.messaging.AcceptedMessageIds;
-import io.tidemark.machines.internal.core.messaging.MessagesStatus;
-import io.tidemark.machines.internal.core.messaging.ParkedMessages;
-import io.tidemark.machines.internal.core.messaging.PendingMessages;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineFailure;
 import io.tidemark.machines.internal.core.model.MachineLogic;
@@ -31,13 +26,10 @@ import io.tidemark.machines.internal.core.model.TimerRecord;
 import io.tidemark.machines.internal.core.state.EmptyStateHistory;
 import io.tidemark.machines.internal.core.state.MachineStore;
 import io.tidemark.machines.internal.core.state.MachineWriter;
-import io.tidemark.machines.internal.core.timers.ExternalCallAttempts;
-import io.tidemark.machines.internal.core.timers.FormerLeaderAttempts;
 import io.tidemark.machines.internal.core.timers.TimerCrashGuard;
 import io.tidemark.machines.internal.core.timers.TimerIndexEntry;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.function.Consumer;
@@ -61,6 +53,7 @@ public final class MachineHost<S> implements ReplicatedState {
   private final MachineLogic<S> logic;
   private final ReplicatedStateContext context;
   private final MachineStore<S> store;
+  private final MachineInspector<S> inspector;
 
   /** The executor of the current leader epoch, or null unless this replica is the leader. */
   private @Nullable CommandExecutor<S> executor;
@@ -68,28 +61,25 @@ public final class MachineHost<S> implements ReplicatedState {
   private long snapshotsInEarlierEpochs;
 
   /**
-   * Creates a host that runs external calls without a thread pool, for tests and simulations.
+   * Creates a host that pauses no timers, for tests and simulations.
    *
    * @param salt a secret input to the indexes' hash function, so that nobody can choose IDs that
    *     collide
    */
   public MachineHost(MachineLogic<S> logic, ReplicatedStateContext context, UUID salt) {
-    this(
-        logic,
-        context,
-        salt,
-        new ExternalCallAttempts(logic, TimerCrashGuard.NONE, context::nowNanos));
+    this(logic, context, salt, TimerCrashGuard.NONE);
   }
 
   public MachineHost(
       MachineLogic<S> logic,
       ReplicatedStateContext context,
       UUID salt,
-      ExternalCallAttempts attempts) {
-    this.parts = new MachineHostComponents<>(logic, context, salt, attempts);
+      TimerCrashGuard crashGuard) {
+    this.parts = new MachineHostComponents<>(logic, context, salt, crashGuard);
     this.logic = logic;
     this.context = context;
     this.store = parts.store;
+    this.inspector = new MachineInspector<>(context, logic, store);
   }
 
   @Override
@@ -112,17 +102,8 @@ public final class MachineHost<S> implements ReplicatedState {
       if (executor != null) {
         executor.scheduler.handleCommitted(record, replaced);
       }
-    } else if (kind == PendingMessages.KIND && executor != null) {
-      executor.sender.handleCommitted(record);
-    } else if (kind == PendingMessages.KIND) {
-      parts.outgoingMessages.apply(record);
-    } else if (kind == AcceptedMessageIds.KIND) {
-      parts.acceptedIds.apply(record);
-    } else if (kind == ParkedMessages.KIND) {
-      parts.parkedMessages.apply(record);
     } else if (kind == ListRecord.KIND) {
       parts.lists.apply(record);
-
     } else if (kind == IdempotencyKeyRecord.KIND) {
       parts.keys.apply(record);
     } else if (kind == MonotonicClusterTime.KIND) {
@@ -136,7 +117,7 @@ public final class MachineHost<S> implements ReplicatedState {
   public void afterApply() {
     store.afterApply();
     if (executor != null) {
-      executor.afterApply();
+      executor.scheduler.afterApply();
     }
   }
 
@@ -161,7 +142,6 @@ public final class MachineHost<S> implements ReplicatedState {
     snapshotsInEarlierEpochs += leader.writer.snapshotCount();
     leader.close();
     executor = null;
-    parts.parkedMessages.stepDown();
     store.setLeading(false);
     parts.handoff.stepDown();
     parts.clusterTime.setLeading(false);
@@ -191,16 +171,7 @@ public final class MachineHost<S> implements ReplicatedState {
   public @Nullable ByteBuffer handleCommand(ByteBuffer bytes) {
     try {
       MachineCall request = decodeRequest(bytes);
-      if (request.operation() == MachineOperation.DISCARD_MESSAGES) {
-        return requireExecutor().discardMessagesTo(request.key());
-      } else if (request.operation() == MachineOperation.OPERATOR_COMMAND) {
-        Payload json = request.message();
-        request =
-            new MachineCall(
-                request.id(),
-                request.key(),
-                MachineFailure.runGuarded(() -> logic.readOperatorCommand(json)));
-      } else if (request.operation() != MachineOperation.HANDLE) {
+      if (request.operation() != MachineOperation.HANDLE) {
         return requireExecutor().scheduler.retryOrDiscard(request);
       }
       ByteBuffer idempotencyKey = IdempotencyKeyRecord.qualifiedKeyOf(request);
@@ -223,7 +194,7 @@ public final class MachineHost<S> implements ReplicatedState {
         // The replication layer submits the command again once the state machine is loaded.
         return null;
       }
-      return leader.runCommand(machine, request.message(), null, null, idempotencyKey);
+      return leader.runCommand(machine, request.message(), null, idempotencyKey);
     } catch (MachineFailure e) {
       if (parts.handoff.seekCapableReplica(e)) {
         return null;
@@ -260,14 +231,6 @@ public final class MachineHost<S> implements ReplicatedState {
       if (request.operation() == MachineOperation.LIST) {
         respond.accept(parts.lists.readPage(request));
         return;
-      } else if (request.operation() == MachineOperation.FIND_PARKED && executor != null) {
-        executor.inspector.listParkedWork(request, respond);
-        return;
-      } else if (request.operation() == MachineOperation.DESCRIBE && executor != null) {
-        respond.accept(
-            MachineReply.encodeSuccess(
-                MachineFailure.runGuarded(() -> MachineTypeDescription.encode(logic))));
-        return;
       } else if (request.operation() != MachineOperation.HANDLE && !isInspection) {
         respond.accept(executor == null ? null : executor.scheduler.listParkedWork(request));
         return;
@@ -280,7 +243,7 @@ public final class MachineHost<S> implements ReplicatedState {
         }
         return;
       } else if (isInspection) {
-        requireExecutor().inspector.inspect(machine, request, respond);
+        inspector.inspect(machine, respond);
         return;
       }
       reply = runQueryHandler(machine, request.message());
@@ -306,22 +269,8 @@ public final class MachineHost<S> implements ReplicatedState {
   }
 
   @Override
-  public void handleDelivery(ByteBuffer delivery, Consumer<SessionResponse> respond) {
-    requireExecutor().receiver.handleDelivery(delivery, respond);
-  }
-
-  @Override
   public void handlePeerQuery(ByteBuffer request, Consumer<@Nullable ByteBuffer> respond) {
-    if (FormerLeaderAttempts.isAttemptsRequest(request)) {
-      // Do not respond while this replica still acts as the leader. It could start further attempts
-      // after responding, and the new leader would repeat them.
-      respond.accept(
-          executor == null
-              ? parts.timers.formerAttempts.handleRequest(request, context.maxBytes())
-              : null);
-    } else {
-      parts.handoff.handlePeerRequest(request, respond);
-    }
+    parts.handoff.handlePeerRequest(request, respond);
   }
 
   @Override
@@ -336,7 +285,6 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public void handleTimePassed() {
     store.handleTimePassed();
-    parts.attempts.handleTimePassed();
     parts.keys.handleTimePassed();
     parts.problems.handleTimePassed();
     parts.handoff.handleTimePassed();
@@ -348,8 +296,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public boolean hasWorkDueSoon() {
-    return executor != null
-        && (executor.scheduler.hasWorkDueSoon() || executor.sender.hasWorkDueSoon());
+    return executor != null && executor.scheduler.hasWorkDueSoon();
   }
 
   /**
@@ -361,8 +308,8 @@ public final class MachineHost<S> implements ReplicatedState {
   }
 
   /**
-   * Returns the failed timers, messages and external calls that the leader lists for operators, or
-   * an empty list on a follower. Simulations use this method.
+   * Returns the failed timers that the leader lists for operators, or an empty list on a follower.
+   * Simulations use this method.
    */
   public List<ParkedWorkEntry> parkedWork() {
     return executor == null ? List.of() : executor.scheduler.parked.entries();
@@ -371,12 +318,6 @@ public final class MachineHost<S> implements ReplicatedState {
   /** Returns how far a simulated clock can advance before a timer is due, or −1 on a follower. */
   public long msToNextTimer() {
     return executor == null ? -1 : executor.scheduler.msToNextTimer();
-  }
-
-  @Override
-  public boolean mayRunExternalCalls() {
-    // An idle leader counts too, because it can start an attempt before the next heartbeat.
-    return executor == null ? !parts.timers.formerAttempts.isEmpty() : parts.attempts.isInUse();
   }
 
   @Override
@@ -409,26 +350,15 @@ public final class MachineHost<S> implements ReplicatedState {
         logic.name(),
         store.size(),
         store.inMemoryCount(),
-        parts.timers.size() - parts.timers.calls.size() - (int) parts.parkedMessages.size(),
+        parts.timers.size(),
         parts.timers.parkedCount(),
-        executor == null ? null : executor.scheduler.parked.oldest(),
-        executor == null ? List.of() : executor.scheduler.parked.causes(),
+        executor == null ? List.of() : executor.scheduler.parked.oldestOfEachCommand(),
         parts.commandCount(),
         parts.failedCommandCount(),
         snapshotsInEarlierEpochs + (executor == null ? 0 : executor.writer.snapshotCount()),
         store.divergences(),
         context.isCaughtUp() ? parts.problems.unavailableCount() : 0,
-        parts.problems.describeForStatus(),
-        messagesStatus(),
-        parts.timers.calls.status(parts.clusterTime.nowMs()));
-  }
-
-  private MessagesStatus messagesStatus() {
-    if (executor == null) {
-      return new MessagesStatus(
-          parts.outgoingMessages.size(), parts.parkedMessages.size(), 0, Map.of());
-    }
-    return executor.sender.status(parts.parkedMessages.size());
+        parts.problems.describeForStatus());
   }
 
   @Override
@@ -436,9 +366,6 @@ public final class MachineHost<S> implements ReplicatedState {
     store.writeCheckpoint(out);
     parts.clusterTime.writeCheckpoint(out);
     parts.timers.writeCheckpoint(out);
-    parts.parkedMessages.writeCheckpoint(out);
-    parts.outgoingMessages.writeCheckpoint(out);
-    parts.acceptedIds.writeCheckpoint(out);
     parts.keys.writeCheckpoint(out);
     parts.lists.writeCheckpoint(out);
   }
@@ -448,20 +375,13 @@ public final class MachineHost<S> implements ReplicatedState {
     store.readCheckpoint(in);
     parts.clusterTime.readCheckpoint(in);
     parts.timers.readCheckpoint(in);
-    parts.parkedMessages.readCheckpoint(in);
-    parts.outgoingMessages.readCheckpoint(in);
-    parts.acceptedIds.readCheckpoint(in);
     parts.keys.readCheckpoint(in);
     parts.lists.readCheckpoint(in);
   }
 
   @Override
   public long checkpointBytes() {
-    long entries =
-        store.size()
-            + parts.timers.size()
-            + parts.parkedMessages.size()
-            + parts.outgoingMessages.size();
+    long entries = store.size() + parts.timers.size();
     // A growing buffer can be twice as large as its content.
     return CHECKPOINT_ENTRY_BYTES * entries
         + 2 * (parts.keys.heapBytes() + parts.lists.heapBytes() + store.sampleBytes());

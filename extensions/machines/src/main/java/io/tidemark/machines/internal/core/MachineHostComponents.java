@@ -4,10 +4,6 @@ import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machines.internal.core.idempotency.IdempotencyKeys;
 import io.tidemark.machines.internal.core.lists.MachineLists;
-import io.tidemark.machines.internal.core.messaging.AcceptedMessageIds;
-import io.tidemark.machines.internal.core.messaging.MessageChannel;
-import io.tidemark.machines.internal.core.messaging.ParkedMessages;
-import io.tidemark.machines.internal.core.messaging.PendingMessages;
 import io.tidemark.machines.internal.core.model.MachineLogic;
 import io.tidemark.machines.internal.core.model.MachineState;
 import io.tidemark.machines.internal.core.model.MonotonicClusterTime;
@@ -15,7 +11,6 @@ import io.tidemark.machines.internal.core.state.FullestMachineTracker;
 import io.tidemark.machines.internal.core.state.LeadershipHandoff;
 import io.tidemark.machines.internal.core.state.MachineProblems;
 import io.tidemark.machines.internal.core.state.MachineStore;
-import io.tidemark.machines.internal.core.timers.ExternalCallAttempts;
 import io.tidemark.machines.internal.core.timers.MachineTimers;
 import io.tidemark.machines.internal.core.timers.TimerCrashGuard;
 import java.util.UUID;
@@ -23,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and holds the components that every replica of a state machine partition needs, whether
- * it leads or follows, such as the committed states and the indexes of timers and messages. These
- * components survive leadership changes. Classes that exist only on a leader, such as {@code
+ * it leads or follows, such as the committed states and the indexes of timers and idempotency keys.
+ * These components survive leadership changes. Classes that exist only on a leader, such as {@code
  * CommandExecutor}, are created anew in each leader epoch and reach the components through this
  * object.
  */
@@ -41,13 +36,8 @@ public final class MachineHostComponents<S> {
   final FullestMachineTracker fullestMachine;
   final MachineTimers timers;
   final TimerCrashGuard crashGuard;
-  final ExternalCallAttempts attempts;
   final IdempotencyKeys keys;
   final MachineLists<S> lists;
-  final PendingMessages outgoingMessages;
-  final AcceptedMessageIds acceptedIds = new AcceptedMessageIds();
-  final ParkedMessages parkedMessages;
-  public final MessageChannel.SenderContext senderContext;
 
   private long commandCount;
   private long failedCommandCount;
@@ -56,9 +46,8 @@ public final class MachineHostComponents<S> {
       MachineLogic<S> logic,
       ReplicatedStateContext context,
       UUID salt,
-      ExternalCallAttempts attempts) {
-    this.attempts = attempts;
-    this.crashGuard = attempts.crashGuard;
+      TimerCrashGuard crashGuard) {
+    this.crashGuard = crashGuard;
     this.logic = logic;
     this.context = context;
     this.problems = new MachineProblems(context);
@@ -71,17 +60,6 @@ public final class MachineHostComponents<S> {
     this.timers =
         new MachineTimers(clusterTime, context.openMemoryAccount(MemoryCategory.TIMERS), salt);
     this.keys = new IdempotencyKeys(logic, context, clusterTime, salt);
-    this.outgoingMessages = new PendingMessages(context.openMemoryAccount(MemoryCategory.TIMERS));
-    this.parkedMessages =
-        new ParkedMessages(
-            timers, clusterTime, context.openMemoryAccount(MemoryCategory.TIMERS), salt);
-    this.senderContext =
-        new MessageChannel.SenderContext(
-            logic.name(),
-            context,
-            outgoingMessages,
-            context.openMemoryAccount(MemoryCategory.WRITES),
-            acceptedIds);
   }
 
   /**

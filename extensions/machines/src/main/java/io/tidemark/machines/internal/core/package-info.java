@@ -6,17 +6,15 @@
  *
  * <p>Start with {@code MachineHost}, which receives all requests and committed records. On the
  * leader, it passes commands to {@code CommandExecutor}, which runs the handlers and appends their
- * effects. {@code TimerAndMessageRunner} feeds timers and messages into the same path. {@code
- * MachineInspector} and {@code TimelineReader} serve operators.
+ * effects. {@code TimerRunner} feeds timers into the same path, and {@code MachineInspector} shows
+ * states to operators.
  *
- * <p>The subpackages {@code state}, {@code timers}, {@code messaging}, {@code idempotency} and
- * {@code lists} each maintain one kind of data that is derived from the log. {@code model} and
- * {@code call} hold the shared formats.
+ * <p>The subpackages {@code state}, {@code timers}, {@code idempotency} and {@code lists} each
+ * maintain one kind of data that is derived from the log. {@code model} holds the shared formats.
  *
  * <p>A <em>step</em> is one run of a command with its effects, and a <em>group</em> is a sequence
- * of records that commit atomically. <em>Parked work</em> is a timer, message or external call that
- * has failed and is kept for a retry. A method that needs data from the log usually starts the read
- * and returns null, and is called again later. References such as M14 and E1 name rules in
- * services.md and messages-and-calls.md in docs/internals.
+ * of records that commit atomically. A <em>parked</em> timer has failed and is kept for a retry. A
+ * method that needs data from the log usually starts the read and returns null, and is called again
+ * later. References such as M14 name rules in services.md in docs/internals.
  */
 package io.tidemark.machines.internal.core;

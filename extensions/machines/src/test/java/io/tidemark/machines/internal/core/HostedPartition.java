@@ -21,9 +21,9 @@ import io.tidemark.internal.standby.TimeSlice;
 import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.StateCheckpoint;
 import io.tidemark.machines.MachineType;
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeAccess;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineReply;
 import java.io.IOException;
@@ -80,7 +80,8 @@ public final class HostedPartition<S> {
     reads.clear();
     end = applied;
     log.tailMap(end).clear();
-    logic = MachineTypeAccess.logicOf(type, new CodecContext(getClass().getClassLoader()));
+    logic =
+        MachineTypeAccess.logicOf(type, new AkkaSerializerBindings(getClass().getClassLoader()));
     Object ports =
         Proxy.newProxyInstance(
             getClass().getClassLoader(),

@@ -61,7 +61,7 @@ class LateDeletionTest {
     deploy(counter(0, 0));
     assertEquals(2, storedEvents());
     assertEquals(1, partition.host.status().parked());
-    assertThat(partition.host.status().oldestParked().reason()).contains("version 2");
+    assertThat(partition.host.status().oldestParked().get(0).reason()).contains("version 2");
 
     deploy(counter(0, 0).withVersion(2));
 

@@ -216,11 +216,7 @@ public final class DashboardRoutes {
       }
       case "machine" -> {
         requireLogin();
-        yield clusterSnapshot().thenCompose(it -> MachineRoutes.inspect(apiRequest, it.view()));
-      }
-      case "type" -> {
-        requireLogin();
-        yield MachineRoutes.describeType(apiRequest);
+        yield MachineRoutes.inspect(apiRequest);
       }
       case "list" -> {
         requireLogin();
@@ -280,8 +276,7 @@ public final class DashboardRoutes {
       case "DELETE drain" ->
           RepairRoutes.sendForNode(apiRequest, ControllerRequest.ActivateBroker::new);
       case "PUT parked" -> ParkedWorkRoutes.retry(apiRequest, system);
-      case "DELETE parked" -> ParkedWorkRoutes.discard(apiRequest, system);
-      case "PUT command" -> MachineRoutes.sendCommand(apiRequest);
+      case "DELETE parked" -> ParkedWorkRoutes.discard(apiRequest);
       case "DELETE type" -> MachineRoutes.removeType(apiRequest);
       case "DELETE lock" -> MachineRoutes.releaseLock(apiRequest, system);
       case "PUT level" -> RepairRoutes.raiseFeatureLevel(apiRequest);

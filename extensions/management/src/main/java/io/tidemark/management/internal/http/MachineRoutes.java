@@ -4,67 +4,45 @@ import akka.actor.typed.ActorSystem;
 import akka.http.javadsl.model.StatusCodes;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.dispatch.FailureCauses;
-import io.tidemark.internal.protocol.MachineOperation;
-import io.tidemark.machines.internal.core.MachineTypeDescription;
 import io.tidemark.machines.internal.core.lists.ListPage;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineView;
-import io.tidemark.machines.internal.core.model.Payload;
-import io.tidemark.machines.internal.core.model.StoredValueFormatter;
-import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
 import io.tidemark.recipes.Locks;
-import java.nio.charset.StandardCharsets;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
 /**
- * The HTTP endpoints with which an operator inspects and repairs replicated state machines from the
- * dashboard or the command line. They show a state machine's state and history, page through the
+ * The HTTP endpoints with which an operator inspects and administers replicated state machines from
+ * the dashboard or the command line. They show a state machine's current state, page through the
  * lists of state machine IDs that the application has defined for a type (such as all unpaid
- * orders), send a command given as JSON, remove an unused type, and force the release of a
- * distributed lock.
+ * orders), remove an unused type, and force the release of a distributed lock.
  */
 final class MachineRoutes {
   private static final int IDS_PER_PAGE = 50;
 
+  /** A state machine's current state, with those of its timers that are parked. */
+  record Inspection(String stateType, String state, List<ParkedWorkEntry> parked) {}
+
   private MachineRoutes() {}
 
-  /**
-   * Returns a state machine's state, its pending timers, messages and external calls, and a page of
-   * its history.
-   */
-  static CompletionStage<?> inspect(ApiRequest request, ClusterView cluster) {
+  /** Returns a state machine's current state and its parked timers. */
+  static CompletionStage<?> inspect(ApiRequest request) {
     MachineTypeClient client = MachineTypeClient.authorize(request, Operation.READ);
     String id = request.nameParameter("id");
-    MachineView.Cursor cursor =
-        request.hasParameter("from")
-            ? MachineView.Cursor.parse(request.parameter("from"))
-            : MachineView.Cursor.NEWEST;
-    if (cursor == null) {
-      throw request.invalidParameter("from", "the cursor that the previous page returned");
-    }
+    int partition = client.partitionOf(id);
     return client
-        .read(
-            "Reading state machine '%s'".formatted(id),
-            client.partitionOf(id),
-            MachineView.request(id, cursor))
-        .thenCompose(it -> ParkedAtReceiverSearch.addTo(MachineView.decode(it), request, cluster))
-        .thenApply(it -> Map.of("machine", it));
-  }
-
-  /**
-   * Describes a state machine type. If the request has an ID, the description comes from the leader
-   * that would run that state machine's commands.
-   */
-  static CompletionStage<?> describeType(ApiRequest request) {
-    MachineTypeClient client = MachineTypeClient.authorize(request, Operation.READ);
-    return client
-        .read(
-            "Describing the type",
-            client.partitionOf(request.parameter("id")),
-            MachineTypeDescription.request())
-        .thenApply(MachineTypeDescription::decode);
+        .read("Reading state machine '%s'".formatted(id), partition, MachineView.request(id))
+        .thenApply(MachineView::decode)
+        .thenCombine(
+            client.readParkedTimers(partition),
+            (view, timers) ->
+                new Inspection(
+                    view.stateType(),
+                    view.state(),
+                    timers.stream().filter(timer -> timer.id().equals(id)).toList()));
   }
 
   /**
@@ -87,25 +65,6 @@ final class MachineRoutes {
                         client.read(description, partition, call).thenApply(ListPage::decode)))
         .thenApply(pages -> ListPage.merge(pages, IDS_PER_PAGE))
         .thenApply(page -> Map.of("ids", page.ids(), "next", page.hasMore() ? page.lastId() : ""));
-  }
-
-  /**
-   * Sends an operator's command, given as a name and JSON, to a state machine, and returns the
-   * reply as text.
-   */
-  static CompletionStage<?> sendCommand(ApiRequest request) {
-    MachineTypeClient client = MachineTypeClient.authorize(request, Operation.WRITE);
-    String id = request.nameParameter("id");
-    Payload json =
-        new Payload(
-            request.nameParameter("command"),
-            StandardCharsets.UTF_8.encode(
-                request.hasParameter("json") ? request.parameter("json") : "{}"));
-    return client
-        .sendCommand(
-            "Sending %s to state machine '%s'".formatted(json.type(), id),
-            new MachineCall(MachineOperation.OPERATOR_COMMAND, id, "", json))
-        .thenApply(reply -> Map.of("reply", StoredValueFormatter.formatReply(reply)));
   }
 
   /** Removes a state machine type that is no longer used, together with its data. */

@@ -15,9 +15,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * Registers the Micrometer meters {@code tidemark.machines.*}, which describe the replicated state
- * machines on this node: their number, their commands and timers, and their pending or failing
- * messages and external calls. The values come from the node's periodic status report, so a scrape
- * never waits for a state machine.
+ * machines on this node: their number, their commands and their timers. The values come from the
+ * node's periodic status report, so a scrape never waits for a state machine.
  */
 public final class MachineMeters {
   private final MeterRegistry registry;
@@ -37,17 +36,7 @@ public final class MachineMeters {
         "Timers that this node leads",
         replica -> replica.leads() ? replica.state().timers() : 0);
     registerGauge(
-        "machines.parked",
-        "Timers, external calls and messages that fail on this leader",
-        replica -> replica.state().parked());
-    registerGauge(
-        "machines.pending",
-        "Messages and external calls that this node has to complete",
-        replica -> replica.leads() ? replica.state().pending() : 0);
-    Gauge.builder("tidemark.machines.pending.age", this::oldestPendingSeconds)
-        .description("The age of the oldest pending message or external call")
-        .baseUnit("seconds")
-        .register(registry);
+        "machines.parked", "Timers that fail on this leader", replica -> replica.state().parked());
     registerGauge(
         "machines.unavailable",
         "State machines that this node cannot serve",
@@ -64,15 +53,6 @@ public final class MachineMeters {
         "machines.divergences",
         "Snapshots that differed from this node's state",
         MachinesStatus::divergences);
-  }
-
-  private double oldestPendingSeconds() {
-    return replicas.stream()
-            .filter(MachineReplicaReport::leads)
-            .mapToLong(it -> it.state().oldestPendingMs())
-            .max()
-            .orElse(0)
-        / 1e3;
   }
 
   /** Registers a gauge that sums a value over this node's replicas. */

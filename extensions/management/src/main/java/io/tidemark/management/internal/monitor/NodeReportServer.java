@@ -10,6 +10,7 @@ import akka.actor.typed.javadsl.Receive;
 import akka.pattern.Patterns;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
+import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
@@ -61,7 +62,12 @@ final class NodeReportServer extends AbstractActor {
   /** Creates the mapper on first use, so that it does not slow down the node's startup. */
   private static final class Codec {
     static final ObjectMapper CBOR =
-        CBORMapper.builder().disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES).build();
+        CBORMapper.builder()
+            // The truncated reason of a parked timer may end with half a surrogate pair, which must
+            // not fail the encoding of the whole report.
+            .enable(CBORGenerator.Feature.LENIENT_UTF_ENCODING)
+            .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES)
+            .build();
   }
 
   private final Supplier<CompletionStage<byte[]>> encodedReports;

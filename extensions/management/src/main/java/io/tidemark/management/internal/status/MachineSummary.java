@@ -13,12 +13,10 @@ import java.util.stream.Collectors;
 
 /**
  * The cluster-wide totals for one state machine type, as shown by the dashboard and {@code tidemark
- * status}. State machines and their timers, messages and external calls are counted only on
- * partition leaders, so that replication does not multiply the numbers.
+ * status}. State machines and their timers are counted only on partition leaders, so that
+ * replication does not multiply the numbers.
  *
- * @param pending the messages and external calls that have not completed yet
- * @param parked the timers, external calls and messages that have failed and are kept for a later
- *     retry
+ * @param parked the timers that have failed and are kept for a later retry
  * @param led the number of partitions whose leader is serving commands
  * @param leaders for each node that leads some of the partitions, how many it leads
  * @param loaded the replicas that have loaded their state, and could take over as leader
@@ -29,7 +27,6 @@ public record MachineSummary(
     long machines,
     long inMemory,
     long timers,
-    long pending,
     long parked,
     int led,
     int partitions,
@@ -93,7 +90,6 @@ public record MachineSummary(
         sum(leaders, MachinesStatus::machines),
         sum(leaders, MachinesStatus::inMemory),
         sum(leaders, MachinesStatus::timers),
-        sum(leaders, MachinesStatus::pending),
         sum(leaders, MachinesStatus::parked),
         leaders.size(),
         partitions.size(),

@@ -128,7 +128,6 @@ public final class StandbyHost implements NodeObserver {
             this::appliedOffset,
             this::releaseCheckOf);
     node.localReplicas().setLoadedPartitions(this::loadedPartitions);
-    node.localReplicas().setPartitionsWithExternalCalls(this::partitionsWithExternalCalls);
   }
 
   /**
@@ -344,11 +343,6 @@ public final class StandbyHost implements NodeObserver {
   /** Returns the partitions whose local standbys have caught up enough to take over as leader. */
   public synchronized List<PartitionId> loadedPartitions() {
     return standbySet.loadedPartitions(System.nanoTime());
-  }
-
-  /** Returns the partitions whose local standbys may be running external calls. */
-  private synchronized List<PartitionId> partitionsWithExternalCalls() {
-    return standbySet.partitionsWithExternalCalls();
   }
 
   /**

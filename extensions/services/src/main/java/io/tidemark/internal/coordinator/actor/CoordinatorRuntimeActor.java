@@ -239,8 +239,6 @@ public final class CoordinatorRuntimeActor
           .accept(
               limit.partition(),
               new ReplicaInput.LimitCompaction(limit.offset(), limit.noLagBytes()));
-    } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
-      launch.work().accept(callbackFor(launch.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
       callbackFor(next.requestId()).accept(next.response());
     } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {

@@ -3,7 +3,6 @@ package io.tidemark.testkit.internal.samples;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.machines.internal.core.model.Payload;
-import io.tidemark.machines.internal.core.model.ResultCommand;
 import io.tidemark.testkit.internal.samples.SampleRecorder.Sample;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -101,9 +100,9 @@ public final class SampleFile {
     List<Line> lines = new ArrayList<>();
     for (Sample sample : reader.recorder.samples()) {
       String contents = reader.read(sample);
-      boolean isBinary =
-          sample.usesAkkaSerializer() || ResultCommand.isResultCommand(sample.payload());
-      lines.add(new Line(typeName, reader.version(), sample, isBinary ? contents : ""));
+      lines.add(
+          new Line(
+              typeName, reader.version(), sample, sample.usesAkkaSerializer() ? contents : ""));
     }
     return lines;
   }

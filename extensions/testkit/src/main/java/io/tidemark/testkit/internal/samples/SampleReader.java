@@ -20,7 +20,6 @@ import org.jspecify.annotations.Nullable;
 public final class SampleReader<S> {
   final SampleRecorder<S> recorder;
   private final MachineTypeLogic<S> logic;
-  private final Function<Payload, Object> externalCallDecoder;
   private final Function<@Nullable Object, String> dump;
 
   /** The state that results from the samples read so far. */
@@ -32,17 +31,11 @@ public final class SampleReader<S> {
   /**
    * Creates a reader for the recorder's state machine type.
    *
-   * @param externalCallDecoder deserializes an external call, whose class may only be known from
-   *     its stub
    * @param dump describes the contents of a value
    */
-  public SampleReader(
-      SampleRecorder<S> recorder,
-      Function<Payload, Object> externalCallDecoder,
-      Function<@Nullable Object, String> dump) {
+  public SampleReader(SampleRecorder<S> recorder, Function<@Nullable Object, String> dump) {
     this.recorder = recorder;
     this.logic = recorder.logic;
-    this.externalCallDecoder = externalCallDecoder;
     this.dump = dump;
     this.state = logic.empty();
   }
@@ -81,8 +74,7 @@ public final class SampleReader<S> {
         state = logic.apply(state, sample);
         yield logic.decodeEvent(sample);
       }
-      case "timer", "result" -> logic.decodeCall(sample);
-      case "call" -> externalCallDecoder.apply(sample);
+      case "timer" -> logic.decodeCall(sample);
       case "reply" -> decodeReply(sample);
       case "state" -> requireSame("the events give", state, logic.restore(sample));
       case "answer" ->

@@ -4,7 +4,6 @@ import io.tidemark.machines.internal.MachineTypeLogic;
 import io.tidemark.machines.internal.codec.schema.ScalarFormat;
 import io.tidemark.machines.internal.core.model.MachineLogic.Decision;
 import io.tidemark.machines.internal.core.model.Payload;
-import io.tidemark.machines.internal.core.model.ResultCommand;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -31,21 +30,11 @@ public final class SampleRecorder<S> {
 
   record Sample(String kind, Payload payload) {
     String coverageKey() {
-      return kind + ' ' + classNames();
-    }
-
-    /**
-     * Returns the sample's class names. The result of an external call has two, for the request and
-     * for its outcome.
-     */
-    String classNames() {
-      return ResultCommand.isResultCommand(payload)
-          ? payload.type() + ' ' + ResultCommand.decode(payload).reply().type()
-          : payload.type();
+      return kind + ' ' + payload.type();
     }
 
     boolean usesAkkaSerializer() {
-      return classNames().contains("#");
+      return payload.type().contains("#");
     }
   }
 
@@ -58,26 +47,16 @@ public final class SampleRecorder<S> {
     addStep(List.of(copyToSample("empty", logic.snapshot(logic.empty()))));
   }
 
-  /**
-   * Records a step with a command, or with the result or failure of a message or external call,
-   * together with its effects. A message between state machines is recorded as its receiver's
-   * command.
-   */
+  /** Records a step with a command and its effects. */
   public void addCommand(S before, Payload command, Decision<S> decision, Payload reply, S after) {
-    boolean isResult = ResultCommand.isResultCommand(command);
     List<Sample> step = new ArrayList<>();
     step.add(copyToSample("given", logic.snapshot(before)));
-    step.add(copyToSample(isResult ? "result" : "command", command));
+    step.add(copyToSample("command", command));
     decision.events().forEach(it -> step.add(copyToSample("event", it)));
     decision.timers().stream()
         .filter(it -> it.command() != null)
         .forEach(it -> step.add(copyToSample("timer", it.command())));
-    decision.calls().stream()
-        .filter(it -> it.request() != null)
-        .forEach(it -> step.add(copyToSample("call", it.requireRequest())));
-    if (!isResult) {
-      step.add(copyToSample("reply", reply));
-    }
+    step.add(copyToSample("reply", reply));
     step.add(copyToSample("state", logic.snapshot(after)));
     addStep(step);
   }

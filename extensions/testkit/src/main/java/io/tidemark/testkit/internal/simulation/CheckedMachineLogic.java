@@ -1,36 +1,24 @@
 package io.tidemark.testkit.internal.simulation;
 
-import io.tidemark.machines.internal.core.call.ExternalCallPolicy;
-import io.tidemark.machines.internal.core.call.ExternalCallProgress;
 import io.tidemark.machines.internal.core.model.MachineLogic;
-import io.tidemark.machines.internal.core.model.MachineLogic.CallClass;
 import io.tidemark.machines.internal.core.model.MachineLogic.Context;
 import io.tidemark.machines.internal.core.model.MachineLogic.Decision;
-import io.tidemark.machines.internal.core.model.MachineLogic.ExternalCallAction;
 import io.tidemark.machines.internal.core.model.MachineSettings;
 import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps the application's state machine handlers on a node of the test kit's simulation. The
  * runtime calls it like the real handlers, but it runs them through {@link HandlerChecks}, which
- * detects exceptions, mutated state and nondeterminism. External calls go to the test's stubs.
- *
- * @param stubs the stubs for external calls, or null if such calls never complete
+ * detects exceptions, mutated state and nondeterminism.
  */
 record CheckedMachineLogic<S>(
-    int nodeId,
-    MachineLogic<S> logic,
-    MachineSettings settings,
-    HandlerChecks<S> checks,
-    @Nullable ExternalCallStubs stubs)
+    int nodeId, MachineLogic<S> logic, MachineSettings settings, HandlerChecks<S> checks)
     implements MachineLogic<S> {
 
   @Override
@@ -66,28 +54,6 @@ record CheckedMachineLogic<S>(
   @Override
   public Decision<S> decide(S state, Payload command, Context context) {
     return checks.decide(nodeId, state, command, context);
-  }
-
-  @Override
-  public CallClass callClassOf(Payload request) {
-    ExternalCallStubs testStubs = stubs;
-    if (testStubs == null) {
-      return new CallClass(request.type(), ExternalCallPolicy.DEFAULT.withConcurrency(1));
-    }
-    return checks.runOrFailTest(
-        () -> "Finding a stub for " + request.type() + " in withExternalCalls",
-        () -> testStubs.callClassOf(checks.release, request));
-  }
-
-  @Override
-  public Runnable attemptExternalCall(
-      ExternalCallAction call,
-      ExternalCallProgress progress,
-      BiConsumer<@Nullable Payload, @Nullable Throwable> outcome) {
-    if (stubs == null) {
-      return () -> {};
-    }
-    return stubs.attempt(checks.release, call, progress, outcome);
   }
 
   @Override

@@ -1,6 +1,5 @@
 package io.tidemark.testkit.internal.simulation;
 
-import io.tidemark.machines.Command;
 import io.tidemark.machines.internal.MachineTypeLogic;
 import io.tidemark.machines.internal.core.model.MachineLogic;
 import io.tidemark.machines.internal.core.model.MachineLogic.Context;
@@ -18,7 +17,6 @@ import java.util.Optional;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -104,26 +102,18 @@ final class HandlerChecks<S> {
     Decision<S> decision = runOrFailTest(handlerName, () -> logic.decide(state, command, context));
     time.trace(
         () ->
-            "%s '%s' on node %s runs %s, with the events %s%s"
+            "%s '%s' on node %s runs %s, with the events %s"
                 .formatted(
                     logic.name(),
                     context.machineId(),
                     nodeId,
                     ObjectDump.of(request),
-                    decision.events().stream().map(this::describeEvent).toList(),
-                    decision.messages().stream()
-                        .map(
-                            it ->
-                                ", sends %s to '%s'"
-                                    .formatted(it.command().type(), it.receiverId()))
-                        .collect(Collectors.joining())));
+                    decision.events().stream().map(this::describeEvent).toList()));
     requireUnchanged(handlerName, state, originalDump);
     decision.timers().stream().filter(it -> it.command() != null).forEach(startedTimers::add);
     return new Decision<>(
         decision.events(),
         decision.timers(),
-        decision.messages(),
-        decision.calls(),
         after -> {
           Payload reply = runOrFailTest(handlerName, () -> decision.reply().apply(after));
           requireUnchanged(handlerName, after, originalDumpOf(after));
@@ -159,25 +149,16 @@ final class HandlerChecks<S> {
     }
   }
 
-  /**
-   * Checks the test's rules that apply to a command or query. The result of a message or external
-   * call has no reply, so only the rules for all commands apply to it.
-   */
+  /** Checks the test's rules that apply to a command or query. */
   private void checkRules(S before, Object request, Payload encodedReply, S after) {
-    boolean isResult = request instanceof MachineTypeLogic.RequestWithReply;
-    Object reply = null;
-    if (!isResult) {
-      reply =
-          runOrFailTest(
-                  () -> "Reading the reply to " + ObjectDump.of(request),
-                  () -> Optional.ofNullable(logic.decodeReply(request, encodedReply)))
-              .orElse(null);
-    }
+    Object reply =
+        runOrFailTest(
+                () -> "Reading the reply to " + ObjectDump.of(request),
+                () -> Optional.ofNullable(logic.decodeReply(request, encodedReply)))
+            .orElse(null);
     MachineSpec.Step<S> step = new MachineSpec.Step<>(before, request, reply, after);
     for (MachineSpec.Rule<S> rule : release.spec.rules()) {
-      boolean applies =
-          isResult ? rule.requestClass() == Command.class : rule.requestClass().isInstance(request);
-      if (applies) {
+      if (rule.requestClass().isInstance(request)) {
         release.unusedRules.remove(rule);
         if (!runOrFailTest(rule::name, () -> rule.condition().test(step))) {
           time.recordFailure(

@@ -91,11 +91,7 @@ final class MachineSimulationRun<S> {
   private static <T> MachineLogic<T> checkedLogicFor(
       int nodeId, HandlerChecks<T> release, UnaryOperator<MachineSettings> adjustSettings) {
     return new CheckedMachineLogic<>(
-        nodeId,
-        release.logic,
-        adjustSettings.apply(release.logic.settings()),
-        release,
-        /* stubs= */ null);
+        nodeId, release.logic, adjustSettings.apply(release.logic.settings()), release);
   }
 
   /**

@@ -1,7 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
 import static io.tidemark.internal.time.Deadlines.NEVER;
-import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -9,25 +8,20 @@ import io.tidemark.client.internal.core.session.SessionCore;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.OperationKind;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Response;
-import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
-import io.tidemark.internal.protocol.replica.SessionRequest.DeliverMessages;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineLogic;
 import io.tidemark.machines.internal.core.model.MachineReply;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.ObjLongConsumer;
@@ -46,22 +40,15 @@ public final class ModelCluster {
   private static final long REQUEST_TIMEOUT_NANOS = SECONDS.toNanos(30);
   private static final int MAX_BATCH_BYTES = 1 << 20;
 
-  /**
-   * Limits how many message deliveries get a long delay, so that a long chain of messages still
-   * completes within the time limit of a run.
-   */
-  private static final int MAX_SLOW_DELIVERIES = 3;
-
   final ModelPartition partition;
   private final VirtualTime time;
   private final String topic;
 
-  /** The clusters of all partitions in this simulation, including this one. */
-  private final Map<PartitionId, ModelCluster> clusters;
+  /** Begins the trace's lines, to name the partition in a simulation that can have several. */
+  private final String tracePrefix;
 
   private final List<ModelNode> nodes = new ArrayList<>();
   private boolean hasFaults;
-  private int slowDeliveries;
 
   /**
    * Starts three nodes for a topic with a single partition, and begins to inject faults.
@@ -72,20 +59,17 @@ public final class ModelCluster {
   public ModelCluster(VirtualTime time, IntFunction<MachineLogic<?>> logicOfNode) {
     this(
         ModelPartition.create(new ModelTopics(time), logicOfNode.apply(1).name(), 1).get(0),
-        new HashMap<>(),
+        /* tracePrefix= */ "",
         logicOfNode);
     startFaults(500);
   }
 
   ModelCluster(
-      ModelPartition partition,
-      Map<PartitionId, ModelCluster> clusters,
-      IntFunction<MachineLogic<?>> logicOfNode) {
+      ModelPartition partition, String tracePrefix, IntFunction<MachineLogic<?>> logicOfNode) {
     this.time = partition.topics.time;
     this.topic = partition.topics.image().requireTopic(partition.id.topicId()).name();
     this.partition = partition;
-    this.clusters = clusters;
-    clusters.put(partition.id, this);
+    this.tracePrefix = tracePrefix;
     for (int id : ModelPartition.NODE_IDS) {
       nodes.add(new ModelNode(id, partition, new SimulatedNetwork(), () -> logicOfNode.apply(id)));
     }
@@ -98,13 +82,9 @@ public final class ModelCluster {
     time.repeatWhile(maxIntervalMs, () -> hasFaults, this::injectFault);
   }
 
-  /**
-   * Adds a line to the trace that a failed test shows. The line names the partition if there are
-   * several.
-   */
+  /** Adds a line to the trace that a failed test shows. */
   private void trace(String text) {
-    String name = topic.substring(TopicName.MACHINES.length()) + "-" + partition.id.partition();
-    time.trace(() -> clusters.size() == 1 ? text : name + ": " + text);
+    time.trace(() -> tracePrefix + text);
   }
 
   /** Stops injecting faults. Crashed and isolated nodes still recover at their scheduled times. */
@@ -191,17 +171,11 @@ public final class ModelCluster {
     elect(chooseRandomNode(healthyNodes()).id);
   }
 
-  /**
-   * Makes the node the leader. The replicas, and the leaders of other partitions, learn of it after
-   * random delays.
-   */
+  /** Makes the node the leader. The replicas learn of it after random delays. */
   void elect(int leader) {
     trace("node " + leader + " becomes the leader");
     partition.elect(leader, time.random.nextBoolean());
     nodes.forEach(it -> time.scheduleWithin(it.id == leader ? 5 : 100, it::refreshMetadata));
-    clusters.values().stream()
-        .filter(it -> it != this)
-        .forEach(it -> time.scheduleWithin(100, it.leader()::refreshMetadata));
   }
 
   ModelNode leader() {
@@ -260,10 +234,7 @@ public final class ModelCluster {
         int receiverId,
         ReplicaRequest<?> request,
         Consumer<Response> onResponse) {
-      ModelCluster targetCluster =
-          requireNonNull(
-              clusters.get(request.partition()), "every partition in the metadata has a cluster");
-      ModelNode receiver = targetCluster.node(receiverId);
+      ModelNode receiver = node(receiverId);
       Runnable arrival =
           () -> {
             if (!sender.isHealthy() || !receiver.isHealthy()) {
@@ -279,16 +250,7 @@ public final class ModelCluster {
                   (SessionRequest) request, it -> transmit(() -> onResponse.accept(it)));
             }
           };
-      if (request instanceof DeliverMessages
-          && slowDeliveries < MAX_SLOW_DELIVERIES
-          && shouldInjectFault(30)) {
-        // Delay this message between state machines, so that timers and other messages can overtake
-        // it.
-        slowDeliveries++;
-        time.scheduleWithin(1_000, arrival);
-      } else {
-        transmit(arrival);
-      }
+      transmit(arrival);
     }
   }
 

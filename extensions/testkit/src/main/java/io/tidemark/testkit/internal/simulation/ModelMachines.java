@@ -1,7 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
 import io.tidemark.internal.protocol.OperationKind;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineReply;
@@ -27,7 +26,7 @@ public final class ModelMachines<S> {
   final HandlerChecks<S> checks;
 
   private final VirtualTime time;
-  private final List<ModelCluster> partitions = new ArrayList<>();
+  final List<ModelCluster> partitions = new ArrayList<>();
   private final Map<ModelCluster, ModelCluster.Client> clients = new HashMap<>();
   private final SortedMap<String, S> states = new TreeMap<>();
 
@@ -36,16 +35,13 @@ public final class ModelMachines<S> {
 
   private int pendingRequests;
 
-  ModelMachines(
-      ModelTopics topics,
-      Map<PartitionId, ModelCluster> clusters,
-      ReleaseUnderTest<S> release,
-      ExternalCallStubs stubs) {
+  ModelMachines(ModelTopics topics, ReleaseUnderTest<S> release) {
+
     time = topics.time;
     checks = new HandlerChecks<>(time, release, null);
     MachineSettings settings =
         checks.logic.settings().withSnapshots(1 + time.random.nextInt(300), 64 << 10);
-    // Messages overtake each other only if they travel between different pairs of partitions. Vary
+    // Commands overtake each other only if they go to different partitions. Vary
     // the partition count, so that two IDs do not share a partition under every seed.
     int partitionCount = 1;
     if (!time.isFaultFree) {
@@ -57,8 +53,8 @@ public final class ModelMachines<S> {
       partitions.add(
           new ModelCluster(
               partition,
-              clusters,
-              node -> new CheckedMachineLogic<>(node, checks.logic, settings, checks, stubs)));
+              checks.logic.name() + "-" + partition.id.partition() + ": ",
+              node -> new CheckedMachineLogic<>(node, checks.logic, settings, checks)));
     }
   }
 

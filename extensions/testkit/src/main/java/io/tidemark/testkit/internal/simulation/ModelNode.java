@@ -267,8 +267,6 @@ final class ModelNode {
   private void executeEffect(Standby standby, CoordinatorRuntimeEffect effect) {
     if (effect instanceof CoordinatorRuntimeEffect.Send send) {
       send(send, responseCallback(standby, send.requestId()));
-    } else if (effect instanceof CoordinatorRuntimeEffect.Launch launch) {
-      launch.work().accept(responseCallback(standby, launch.requestId()));
     } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
       responseCallback(standby, next.requestId()).accept(next.response());
     } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {

@@ -1,10 +1,9 @@
 package io.tidemark.testkit.internal.simulation;
 
 import akka.actor.typed.ActorSystem;
-import io.tidemark.machines.ExternalCalls;
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeAccess;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.model.Payload;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Modifier;
@@ -48,7 +47,6 @@ final class ReleaseUnderTest<S> {
    */
   final Set<MachineSpec.Rule<S>> unusedRules;
 
-  private final CodecContext codec;
   private final List<?> queriesWithoutFields;
 
   /**
@@ -60,13 +58,12 @@ final class ReleaseUnderTest<S> {
   private long resultChars;
 
   ReleaseUnderTest(MachineSpec<S> spec) {
-    this(spec, codecOf(spec.system(), spec.requireCommands().getClass().getClassLoader()));
+    this(spec, bindingsOf(spec.system(), spec.requireCommands().getClass().getClassLoader()));
   }
 
-  ReleaseUnderTest(MachineSpec<S> spec, CodecContext codec) {
+  ReleaseUnderTest(MachineSpec<S> spec, AkkaSerializerBindings bindings) {
     this.spec = spec;
-    this.codec = codec;
-    this.logic = MachineTypeAccess.logicOf(spec.type(), codec);
+    this.logic = MachineTypeAccess.logicOf(spec.type(), bindings);
     this.unusedRules = new LinkedHashSet<>(spec.rules());
     this.queriesWithoutFields =
         logic.queryClasses().stream()
@@ -75,13 +72,8 @@ final class ReleaseUnderTest<S> {
             .toList();
   }
 
-  static CodecContext codecOf(@Nullable ActorSystem<?> system, ClassLoader loader) {
-    return system == null ? new CodecContext(loader) : new CodecContext(system);
-  }
-
-  /** Returns the handlers with the test's stubs attached, for running external calls only. */
-  MachineTypeLogic<S> logicWith(ExternalCalls stubs) {
-    return MachineTypeAccess.logicOf(spec.type(), stubs, new CodecContext(codec.bindings()));
+  static AkkaSerializerBindings bindingsOf(@Nullable ActorSystem<?> system, ClassLoader loader) {
+    return system == null ? new AkkaSerializerBindings(loader) : new AkkaSerializerBindings(system);
   }
 
   /**

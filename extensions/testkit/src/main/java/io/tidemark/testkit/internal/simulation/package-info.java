@@ -10,6 +10,6 @@
  *
  * <p>There are two entry points. {@code MachineSimulationRunner} sends random commands to a single
  * state machine. {@code ModelApplication} runs a test's own scenario with several state machine
- * types, their messages and their external calls.
+ * types and their timers.
  */
 package io.tidemark.testkit.internal.simulation;

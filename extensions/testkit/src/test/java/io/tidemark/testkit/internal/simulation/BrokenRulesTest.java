@@ -9,9 +9,9 @@ import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Query;
 import io.tidemark.machines.SchemaChange;
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeAccess;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.MachinesStatus;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineReply;
@@ -57,7 +57,7 @@ class BrokenRulesTest {
             code.put(
                 it,
                 MachineTypeAccess.logicOf(
-                    types.apply(it), new CodecContext(getClass().getClassLoader()))));
+                    types.apply(it), new AkkaSerializerBindings(getClass().getClassLoader()))));
     if (cluster == null) {
       cluster = new ModelCluster(time, code::get);
       cluster.stopFaults();

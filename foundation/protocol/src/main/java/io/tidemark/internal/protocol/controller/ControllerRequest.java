@@ -87,9 +87,6 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = ControllerRequest.FinishRestore.class, name = "finish-restore"),
   @JsonSubTypes.Type(value = ControllerRequest.HostState.class, name = "host-state"),
   @JsonSubTypes.Type(
-      value = ControllerRequest.CheckMachineTypeRemoval.class,
-      name = "check-machine-type-removal"),
-  @JsonSubTypes.Type(
       value = ControllerRequest.RemoveMachineType.class,
       name = "remove-machine-type")
 })
@@ -194,7 +191,6 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param wantShutdown whether it requests a controlled shutdown: it wants to hand over its
    *     leaderships
    * @param loaded partitions whose hot standbys on this broker could lead at once
-   * @param calling partitions whose replicas on this broker may be running external calls
    */
   record Heartbeat(
       int brokerId,
@@ -202,8 +198,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       long metadataOffset,
       boolean wantShutdown,
       List<PartitionId> loaded,
-      ClockReading clock,
-      List<PartitionId> calling)
+      ClockReading clock)
       implements ControllerRequest {}
 
   /** Reports that another node has detected that this broker's process has exited. */
@@ -712,25 +707,10 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   record HostState(CreateTopic topic, StateMachineHosts.Host host) implements ControllerRequest {}
 
   /**
-   * Checks that no node runs a state machine type, before a client searches the type's log for
-   * unfinished messages and then sends {@link RemoveMachineType}.
-   */
-  record CheckMachineTypeRemoval(String type, UUID topicId) implements ControllerRequest {
-    @Override
-    public RequiredPermission requiredPermission() {
-      return RequiredPermission.topic(Operation.DELETE, TopicName.MACHINES + type);
-    }
-  }
-
-  /**
    * Deletes the topic of a state machine type that no node runs. The topic ID keeps a late retry
    * from deleting a newer type of the same name.
-   *
-   * @param formerHosts from the response to {@link CheckMachineTypeRemoval}. The controller rejects
-   *     the request if another process has started the type since that check
    */
-  record RemoveMachineType(String type, UUID topicId, List<UUID> formerHosts)
-      implements ControllerRequest {
+  record RemoveMachineType(String type, UUID topicId) implements ControllerRequest {
     public RemoveMachineType {
       Objects.requireNonNull(topicId, "topicId");
     }

@@ -37,7 +37,6 @@ import org.jspecify.annotations.Nullable;
       name = "partitions-altered"),
   @JsonSubTypes.Type(value = ControllerResponse.ProducerIdGiven.class, name = "producer-id"),
   @JsonSubTypes.Type(value = ControllerResponse.AclsListed.class, name = "acls-listed"),
-  @JsonSubTypes.Type(value = ControllerResponse.RemovalAllowed.class, name = "removal-allowed"),
   @JsonSubTypes.Type(value = ControllerResponse.BackupTaskState.class, name = "backup-task-state"),
   @JsonSubTypes.Type(value = ControllerResponse.BackupsDescribed.class, name = "backups-described")
 })
@@ -118,11 +117,4 @@ public sealed interface ControllerResponse extends Response {
       implements ControllerResponse {}
 
   record BackupsDescribed(ErrorCode error, BackupStatus status) implements ControllerResponse {}
-
-  /**
-   * Confirms that no node runs a state machine type.
-   *
-   * @param formerHosts the incarnations of the processes that last ran the type
-   */
-  record RemovalAllowed(ErrorCode error, List<UUID> formerHosts) implements ControllerResponse {}
 }

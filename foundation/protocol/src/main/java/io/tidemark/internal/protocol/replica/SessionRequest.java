@@ -157,20 +157,7 @@ public sealed interface SessionRequest extends ForwardedRequest<SessionResponse>
   record ReportVersion(PartitionId partition, int brokerId, int version)
       implements SessionRequest {}
 
-  /**
-   * Delivers messages from another partition's state machines to this partition's leader (E2). The
-   * response is {@link SessionResponse.Delivered}.
-   *
-   * @param payload the encoded batch of messages
-   */
-  record DeliverMessages(PartitionId partition, ByteBuffer payload) implements SessionRequest {
-    @Override
-    public DeliverMessages withPayload(ByteBuffer newPayload) {
-      return new DeliverMessages(partition, newPayload);
-    }
-  }
-
-  /** Returns the encoded commands, queries or messages, which are sent without being copied. */
+  /** Returns the encoded commands or queries, which are sent without being copied. */
   default ByteBuffer payload() {
     return LengthPrefixedList.EMPTY;
   }

@@ -34,13 +34,6 @@ public sealed interface SessionResponse extends ReplicaResponse {
     }
   }
 
-  /**
-   * The leader has received messages from other state machines.
-   *
-   * @param accepted the number of messages accepted, counted from the first
-   */
-  record Delivered(int accepted) implements SessionResponse {}
-
   /** The leader has noted a follower's version. */
   record VersionNoted() implements SessionResponse {}
 

@@ -89,7 +89,7 @@ class FramingTest {
       Random random = new Random(seed);
       List<ByteBuffer> sent = new ArrayList<>();
       PartialWriteChannel socket = new PartialWriteChannel(random);
-      SocketWriteQueue outbox = new SocketWriteQueue(socket, null);
+      SocketWriteQueue queue = new SocketWriteQueue(socket, null);
       boolean hasTurn = false;
       for (int i = 0; i < 40; i++) {
         byte[] body = new byte[1 + random.nextInt(random.nextInt(10) == 0 ? 600_000 : 200)];
@@ -98,11 +98,11 @@ class FramingTest {
         // Half of them have nothing behind the head, as answers have.
         int cut = random.nextBoolean() ? body.length : random.nextInt(body.length + 1);
         ByteBuffer head = ByteBuffer.allocate(4 + cut).putInt(body.length).put(body, 0, cut).flip();
-        assertTrue(outbox.add(new Frame(head, ByteBuffer.wrap(body, cut, body.length - cut))));
-        hasTurn = hasTurn ? !outbox.resume() : !outbox.flush();
+        assertTrue(queue.add(new Frame(head, ByteBuffer.wrap(body, cut, body.length - cut))));
+        hasTurn = hasTurn ? !queue.resume() : !queue.flush();
       }
       while (hasTurn) {
-        hasTurn = !outbox.resume();
+        hasTurn = !queue.resume();
       }
       List<ByteBuffer> got = new ArrayList<>();
       FrameReader inbox =
@@ -143,20 +143,20 @@ class FramingTest {
   @Tag("long")
   void a_peer_that_does_not_read_cannot_exhaust_memory() throws IOException {
     PartialWriteChannel none = new PartialWriteChannel(new Random(1));
-    SocketWriteQueue outbox = new SocketWriteQueue(none, null);
+    SocketWriteQueue queue = new SocketWriteQueue(none, null);
     ByteBuffer mebibyte = ByteBuffer.allocate(1 << 20);
     int taken = 0;
-    while (outbox.add(new Frame(ByteBuffer.allocate(0), mebibyte.duplicate()))) {
+    while (queue.add(new Frame(ByteBuffer.allocate(0), mebibyte.duplicate()))) {
       taken++;
     }
 
     assertEquals(SocketWriteQueue.MAX_BYTES >> 20, taken);
 
-    boolean hasTurn = !outbox.flush();
+    boolean hasTurn = !queue.flush();
     while (hasTurn) {
-      hasTurn = !outbox.resume();
+      hasTurn = !queue.resume();
     }
-    assertTrue(outbox.add(new Frame(ByteBuffer.allocate(0), mebibyte.duplicate())));
+    assertTrue(queue.add(new Frame(ByteBuffer.allocate(0), mebibyte.duplicate())));
   }
 
   @Test
@@ -200,7 +200,7 @@ class FramingTest {
 
   @Test
   void file_regions_count_towards_the_limit_of_unsent_data() {
-    SocketWriteQueue outbox = new SocketWriteQueue(null, null);
+    SocketWriteQueue queue = new SocketWriteQueue(null, null);
     FrameFormat.Frame half =
         new FrameFormat.Frame(
             FrameFormat.EMPTY_BUFFER,
@@ -208,7 +208,7 @@ class FramingTest {
             List.of(new FileRegion(null, 0, (int) SocketWriteQueue.MAX_BYTES / 2)));
 
     assertEquals(
-        List.of(true, true, false), List.of(outbox.add(half), outbox.add(half), outbox.add(half)));
-    assertEquals(SocketWriteQueue.MAX_BYTES, outbox.bufferedBytes());
+        List.of(true, true, false), List.of(queue.add(half), queue.add(half), queue.add(half)));
+    assertEquals(SocketWriteQueue.MAX_BYTES, queue.bufferedBytes());
   }
 }

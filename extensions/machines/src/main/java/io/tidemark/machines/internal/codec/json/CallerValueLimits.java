@@ -7,11 +7,11 @@ import java.nio.ByteBuffer;
 import java.util.Locale;
 
 /**
- * Limits the nesting depth and the size of numeric values in the JSON of state machines' commands,
- * queries and messages, so that a few bytes from a client cannot keep a partition's thread busy for
- * a long time. The limits also apply when such JSON is written, so a timer cannot store a command
- * that would be rejected when it fires. They do not apply to states and events, which the
- * application's own code creates.
+ * Limits the nesting depth and the size of numeric values in the JSON of state machines' commands
+ * and queries, so that a few bytes from a client cannot keep a partition's thread busy for a long
+ * time. The limits also apply when such JSON is written, so a timer cannot store a command that
+ * would be rejected when it fires. They do not apply to states and events, which the application's
+ * own code creates.
  */
 public final class CallerValueLimits {
   /**

@@ -74,8 +74,8 @@ public final class TypeIntrospection {
   }
 
   /**
-   * Returns the reply type of a command, query or external call, which is the last type argument
-   * with which it implements {@code requestInterface}.
+   * Returns the reply type of a command or query, which is the last type argument with which it
+   * implements {@code requestInterface}.
    */
   public static JavaType replyTypeOf(Class<?> type, Class<?> requestInterface) {
     JavaType erased =

@@ -82,10 +82,6 @@ public record MachineCall(MachineOperation operation, String id, String key, Pay
     String id = validateKeyPart("machine ID", in.readString());
     String key = in.readString();
     Payload message = Payload.read(in);
-    if (ResultCommand.isResultCommand(message)) {
-      throw new IllegalArgumentException(
-          "a client cannot send the result of a message or an external call");
-    }
     return new MachineCall(
         operation, id, key.isEmpty() ? key : validateKeyPart("idempotency key", key), message);
   }

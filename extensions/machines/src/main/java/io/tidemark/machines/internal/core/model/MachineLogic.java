@@ -1,11 +1,8 @@
 package io.tidemark.machines.internal.core.model;
 
-import io.tidemark.machines.internal.core.call.ExternalCallPolicy;
-import io.tidemark.machines.internal.core.call.ExternalCallProgress;
 import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BiConsumer;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -34,54 +31,13 @@ public interface MachineLogic<S> {
    * @param delayMs the delay, or −1 if the timer fires at a wall-clock time
    * @param atMs that time in milliseconds since the epoch, or −1 if the timer has a delay
    */
-  record Timer(String key, @Nullable Payload command, long delayMs, long atMs) {
-    /** Returns a timer that is due as soon as it is committed. */
-    static Timer immediate(String key, @Nullable Payload command) {
-      return new Timer(key, command, /* delayMs= */ 0, /* atMs= */ -1);
-    }
-  }
-
-  /**
-   * A command for another state machine.
-   *
-   * @param command the command, serialized with the codec of the receiver's type
-   */
-  record Message(String receiverType, String receiverId, Payload command, boolean wantsResult) {}
-
-  /**
-   * Starts or cancels an external call.
-   *
-   * @param key identifies the call within its state machine, or is empty if the runtime generates
-   *     the key
-   * @param request the serialized request, or null to cancel the call
-   */
-  record ExternalCallAction(String key, @Nullable Payload request, boolean wantsResult) {
-    /** Returns the request of an action that is known to start a call. */
-    public Payload requireRequest() {
-      if (request == null) {
-        throw new IllegalStateException("the cancellation of an external call has no request");
-      }
-      return request;
-    }
-  }
-
-  /** A class of external calls, whose attempts share a concurrency limit on each node (E11). */
-  record CallClass(String name, ExternalCallPolicy policy) {}
+  record Timer(String key, @Nullable Payload command, long delayMs, long atMs) {}
 
   /**
    * The effects of a command. The runtime applies the events, and then computes the reply from the
    * new state.
    */
-  record Decision<S>(
-      List<Payload> events,
-      List<Timer> timers,
-      List<Message> messages,
-      List<ExternalCallAction> calls,
-      Function<S, Payload> reply) {
-    public Decision(List<Payload> events, List<Timer> timers, Function<S, Payload> reply) {
-      this(events, timers, List.of(), List.of(), reply);
-    }
-  }
+  record Decision<S>(List<Payload> events, List<Timer> timers, Function<S, Payload> reply) {}
 
   /** Returns the name of the state machine type. */
   String name();
@@ -112,18 +68,6 @@ public interface MachineLogic<S> {
     return Map.of();
   }
 
-  /** Returns a JSON template for each command that operators may send, by the command's name. */
-  default Map<String, String> operatorCommands() {
-    return Map.of();
-  }
-
-  /**
-   * Turns an operator's JSON, whose type is a name from {@link #operatorCommands}, into a command.
-   */
-  default Payload readOperatorCommand(Payload json) {
-    throw new UnreadablePayloadException("type '%s' has no operator commands".formatted(name()));
-  }
-
   /**
    * Returns whether the snapshot holds the empty (initial) state of this release, or a state that
    * the application has declared as the empty state of an earlier release.
@@ -141,35 +85,11 @@ public interface MachineLogic<S> {
     return true;
   }
 
-  /** Deserializes a command, a query or a {@link ResultCommand}, without running a handler. */
+  /** Deserializes a command or a query, without running a handler. */
   Object decodeCall(Payload request);
 
-  /**
-   * Runs the command handler, and returns its effects without applying them.
-   *
-   * @param command the serialized command. It may be a {@link ResultCommand}, whose reply is empty
-   */
+  /** Runs the command handler, and returns its effects without applying them. */
   Decision<S> decide(S state, Payload command, Context context);
-
-  /**
-   * Returns an external call's class and retry policy. Throws if this release cannot run the call.
-   */
-  default CallClass callClassOf(Payload request) {
-    throw new UnreadablePayloadException("type '%s' makes no external calls".formatted(name()));
-  }
-
-  /**
-   * Invokes the application's function for an external call once, which may block. The callback
-   * receives a reply or an exception on any thread, and might never be called.
-   *
-   * @return an action that cancels the attempt, if that is possible
-   */
-  default Runnable attemptExternalCall(
-      ExternalCallAction call,
-      ExternalCallProgress progress,
-      BiConsumer<@Nullable Payload, @Nullable Throwable> onOutcome) {
-    throw new UnreadablePayloadException("type '%s' makes no external calls".formatted(name()));
-  }
 
   /** Returns whether two commands with different bytes have the same class and content. */
   default boolean isSameCommand(Payload first, Payload second) {

@@ -101,27 +101,12 @@ public final class MachineRecords {
     return key.get(key.position()) == 0 ? (char) key.get(key.position() + 1) : 0;
   }
 
-  /** Returns the name that follows the state machine's ID in an auxiliary record's key. */
-  public static String nameOf(ByteBuffer key) {
-    String text = decodeUtf8(key);
-    return text.substring(text.indexOf(0, 1) + 1);
-  }
-
   /**
    * Returns whether this is the key of a state machine's events, snapshots and tombstone, rather
    * than of an auxiliary record such as a timer.
    */
   public static boolean isMachineKey(ByteBuffer key) {
     return key.get(key.position()) != 0;
-  }
-
-  /** Returns the FNV-1a hash of the state machine's ID in an auxiliary record's key. */
-  public static int machineIdHashOf(ByteBuffer key) {
-    int hash = 0x811c9dc5;
-    for (int position = key.position() + 2; key.get(position) != 0; position++) {
-      hash = (hash ^ (key.get(position) & 0xff)) * 0x01000193;
-    }
-    return hash;
   }
 
   public static String decodeUtf8(ByteBuffer bytes) {

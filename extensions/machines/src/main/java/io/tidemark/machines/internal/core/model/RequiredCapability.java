@@ -43,14 +43,6 @@ public sealed interface RequiredCapability {
     }
   }
 
-  /** The ability to deserialize an external call and run its function. */
-  record RunExternalCall(Payload request) implements RequiredCapability {
-    @Override
-    public ByteBuffer writeAsLastField(FieldWriter out) {
-      return request.writeAsLastField(out.writeVarlong('a'));
-    }
-  }
-
   /** Returns whether a replica needs this capability to serve the client's request. */
   default boolean isNeededBy(MachineCall request) {
     return this instanceof ComputeState state
@@ -67,7 +59,6 @@ public sealed interface RequiredCapability {
       case 'v' -> new Version((int) in.readVarlong());
       case 's' -> new ComputeState(in.readString(), in.readVarlong() != 0);
       case 'c' -> new ReadRequest(Payload.read(in).copy());
-      case 'a' -> new RunExternalCall(Payload.read(in).copy());
       default -> throw NewerFormatException.unknownKind("question of a replica", kind);
     };
   }

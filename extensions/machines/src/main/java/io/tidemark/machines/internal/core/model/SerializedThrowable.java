@@ -81,18 +81,6 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
             .orElse("");
   }
 
-  /**
-   * Formats the stack traces without messages, so that failures at the same place give equal text.
-   */
-  public static String traceOf(List<SerializedThrowable> chain) {
-    StringBuilder out = new StringBuilder();
-    for (SerializedThrowable thrown : chain) {
-      out.append(out.isEmpty() ? "" : "\nCaused by: ").append(thrown.text.split(":", 2)[0]);
-      thrown.frames.forEach(frame -> out.append("\n  at ").append(frame));
-    }
-    return "%.16000s".formatted(out);
-  }
-
   /** Rebuilds an exception with its causes on the client, or returns null if the chain is empty. */
   public static @Nullable Throwable toException(List<SerializedThrowable> chain) {
     return chain.isEmpty()

@@ -2,16 +2,14 @@ package io.tidemark.machines.internal.core.model;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.machines.internal.core.call.StoredFailure;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders serialized commands, events and states as truncated text or hexadecimal for the dashboard
- * and the command line. It does not deserialize them, so it needs none of the application's
- * classes.
+ * Renders serialized events and states as truncated text or hexadecimal for the dashboard and the
+ * command line. It does not deserialize them, so it needs none of the application's classes.
  */
 public final class StoredValueFormatter {
   private static final int DEFAULT_MAX_BYTES = 2_000;
@@ -24,31 +22,6 @@ public final class StoredValueFormatter {
    */
   public static @Nullable String format(@Nullable ByteBuffer content) {
     return content == null ? null : format(content, DEFAULT_MAX_BYTES);
-  }
-
-  /**
-   * Formats a command. The outcome of a message or external call is shown as its request, followed
-   * by the reply or the failure.
-   */
-  public static String formatCommand(Payload command) {
-    if (!ResultCommand.isResultCommand(command)) {
-      return format(command.bytes(), DEFAULT_MAX_BYTES);
-    }
-    ResultCommand result = ResultCommand.decode(command);
-    StoredFailure failure = result.failure();
-    String outcome = failure == null ? formatReply(result.reply()) : failure.summary();
-    return format(result.request().bytes(), DEFAULT_MAX_BYTES) + " -> " + outcome;
-  }
-
-  /**
-   * Formats a reply as its type and content, or as "Done" or "null" for these two special replies.
-   */
-  public static String formatReply(Payload reply) {
-    return switch (reply.type()) {
-      case "+" -> "Done";
-      case "-" -> "null";
-      default -> (reply.type() + " " + format(reply.bytes(), DEFAULT_MAX_BYTES)).strip();
-    };
   }
 
   /**

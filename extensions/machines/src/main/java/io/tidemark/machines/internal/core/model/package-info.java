@@ -4,7 +4,7 @@
  * handlers, and {@code MachineRecords}, which defines how events and snapshots are stored.
  *
  * <p>{@code MachineCall} and {@code MachineReply} travel between clients and replicas. {@code
- * TimerRecord}, {@code ExternalCallRecords} and {@code MessageEnvelope} store pending work in the
- * log. All of them carry the application's values as opaque {@code Payload}s.
+ * TimerRecord} stores a timer in the log. All of them carry the application's values as opaque
+ * {@code Payload}s.
  */
 package io.tidemark.machines.internal.core.model;

@@ -283,8 +283,6 @@ public final class LeadershipHandoff {
       return machine.state() != null;
     } else if (capability instanceof RequiredCapability.ReadRequest request) {
       return MachineFailure.canDeserialize(logic, request.message());
-    } else if (capability instanceof RequiredCapability.RunExternalCall attempt) {
-      return MachineFailure.succeeds(() -> logic.callClassOf(attempt.request()));
     }
     throw new IllegalArgumentException("unexpected " + capability);
   }

@@ -55,12 +55,12 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   /** The size up to which a snapshot is compared on the partition's own thread. */
   private static final int MAX_INLINE_COMPARISON_BYTES = 64 << 10;
 
-  /** Timers and messages may create this many state machines even if the memory is full. */
+  /** Timers may create this many state machines even if the memory is full. */
   private static final int GUARANTEED_MACHINES = 1_000;
 
   /**
-   * Timers and messages may exceed the memory limit by half when they create state machines. That
-   * is more than pending messages may take, so their backlog can still drain.
+   * Timers may exceed the memory limit by half when they create state machines, because a timer
+   * frees its own memory only by firing.
    */
   private static final int OVERCOMMIT_DIVISOR = 2;
 

@@ -10,29 +10,25 @@ import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
-import io.tidemark.machines.internal.core.model.ExternalCallRecords;
 import io.tidemark.machines.internal.core.model.MachineFailure;
-import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.MonotonicClusterTime;
 import io.tidemark.machines.internal.core.model.TimerRecord;
 import java.nio.ByteBuffer;
 import java.util.EnumMap;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Indexes the committed timers and external calls of a partition's state machines. Every replica
- * keeps this index, so that a new leader can continue the work after a failover (M13, E8).
+ * Indexes the committed timers of a partition's state machines. Every replica keeps this index, so
+ * that a new leader can continue the work after a failover (M13).
  *
  * <p>To save memory, an index entry holds the due time and the log offset, but not the command to
  * run. The leader reads the command from the log, or from a cache of recently started timers. This
- * class also owns that cache and the bookkeeping for unfinished external calls.
+ * class also owns that cache.
  *
  * <p>Invariant: an entry that the leader is processing is not handed out as due again until it is
  * rescheduled or the leadership changes.
@@ -48,8 +44,6 @@ public final class MachineTimers {
   private static final int INDEX_BYTES_PER_QUEUED_TIMER = 4 << 10;
 
   final ShortTimerCache shortTimerCache;
-  public final PendingExternalCalls calls = new PendingExternalCalls();
-  public final FormerLeaderAttempts formerAttempts = new FormerLeaderAttempts();
 
   private final StreamIndex index;
   private final MonotonicClusterTime clusterTime;
@@ -59,17 +53,13 @@ public final class MachineTimers {
   private final Map<TimerIndexEntry.Kind, EarliestTimersQueue> queues =
       new EnumMap<>(TimerIndexEntry.Kind.class);
 
-  private final Map<Integer, EarliestTimersQueue> callQueues = new HashMap<>();
-
   /** The record offsets of the timers that the leader is processing. */
   private final Set<Long> claimedOffsets = new HashSet<>();
 
   private int parkedCount;
-  private int callsAndResults;
-  private long leaderBytes;
 
   public MachineTimers(MonotonicClusterTime clusterTime, MemoryAccount memory, UUID salt) {
-    this.index = StreamIndex.grouped(salt, MachineRecords::machineIdHashOf);
+    this.index = new StreamIndex(salt);
     this.clusterTime = clusterTime;
     this.memory = memory;
     this.shortTimerCache = new ShortTimerCache(memory);
@@ -83,9 +73,8 @@ public final class MachineTimers {
   void reset() {
     claimedOffsets.clear();
     shortTimerCache.clear();
-    callQueues.clear();
     for (TimerIndexEntry.Kind kind : TimerIndexEntry.Kind.values()) {
-      queues.put(kind, newQueue(it -> !it.isCall() && it.kind() == kind));
+      queues.put(kind, newQueue(kind));
     }
     if (parkedCount > 0) {
       parkedCount = 0;
@@ -97,34 +86,22 @@ public final class MachineTimers {
     }
   }
 
-  private EarliestTimersQueue newQueue(Predicate<TimerIndexEntry> filter) {
+  private EarliestTimersQueue newQueue(TimerIndexEntry.Kind kind) {
     return new EarliestTimersQueue(
-        it -> forEachUnclaimed(filter, it),
+        it -> forEachUnclaimed(kind, it),
         () -> 1 + (int) (index.bytes() / INDEX_BYTES_PER_QUEUED_TIMER));
   }
 
-  private EarliestTimersQueue queueOf(TimerIndexEntry indexEntry) {
-    return indexEntry.isCall()
-        ? queueOf(indexEntry.callQueueIndex())
-        : timerQueueOf(indexEntry.kind());
-  }
-
-  private EarliestTimersQueue timerQueueOf(TimerIndexEntry.Kind kind) {
+  private EarliestTimersQueue queueOf(TimerIndexEntry.Kind kind) {
     return requireNonNull(queues.get(kind), "every kind of timer has a queue");
   }
 
-  private EarliestTimersQueue queueOf(int callQueue) {
-    return callQueues.computeIfAbsent(
-        callQueue, queueIndex -> newQueue(it -> it.isCall() && it.callQueueIndex() == queueIndex));
-  }
-
-  /** Visits the entries that match the filter, except those that the leader is processing. */
-  private void forEachUnclaimed(
-      Predicate<TimerIndexEntry> filter, Consumer<TimerIndexEntry> visitor) {
+  /** Visits the entries of one kind, except those that the leader is processing. */
+  private void forEachUnclaimed(TimerIndexEntry.Kind kind, Consumer<TimerIndexEntry> visitor) {
     index.forEach(
         entry -> {
           TimerIndexEntry indexEntry = TimerIndexEntry.of(entry);
-          if (filter.test(indexEntry) && !isClaimed(indexEntry)) {
+          if (indexEntry.kind() == kind && !isClaimed(indexEntry)) {
             visitor.accept(indexEntry);
           }
         });
@@ -134,83 +111,52 @@ public final class MachineTimers {
     return find(TimerRecord.recordKeyOf(machineId, timerKey)) != null;
   }
 
-  /**
-   * Visits a state machine's timers and calls, and those of any other whose ID has the same hash.
-   */
-  public void forEachOf(String machineId, Consumer<TimerIndexEntry> visitor) {
-    index.forEachInGroup(
-        MachineRecords.machineIdHashOf(TimerRecord.recordKeyOf(machineId, "")),
-        it -> visitor.accept(TimerIndexEntry.of(it)));
-  }
-
   /** Applies a committed record, and returns the entry that it replaces or removes, or null. */
   public @Nullable TimerIndexEntry apply(Record record) {
     TimerIndexEntry replaced = find(record.requireKey());
     if (replaced != null) {
       dequeue(replaced);
       shortTimerCache.remove(replaced.offset());
-      if (replaced.isCall()) {
-        calls.remove(replaced.offset());
-        formerAttempts.remove(replaced.offset());
-      }
-    }
-    if (ExternalCallRecords.isCallRecordKey(record.requireKey())) {
-      callsAndResults += Boolean.compare(record.value() != null, replaced != null);
     }
     if (record.value() == null) {
       index.remove(record.requireKey());
     } else {
       TimerRecord timer = TimerRecord.read(record.value());
-      int bytes = record.value().remaining();
-      TimerIndexEntry indexEntry;
-      if (ExternalCallRecords.isCall(timer)) {
-        int callClass = calls.add(timer, record.offset());
-        indexEntry = TimerIndexEntry.ofCall(timer, record.offset(), bytes, callClass);
-      } else {
-        indexEntry = TimerIndexEntry.of(timer, record.offset(), bytes);
-      }
+      TimerIndexEntry indexEntry =
+          TimerIndexEntry.of(timer, record.offset(), record.value().remaining());
       index.put(record.requireKey(), new StreamHead(indexEntry.bits(), indexEntry.offset()));
       enqueue(indexEntry);
       clusterTime.adoptLoggedReading(timer.startedMs());
     }
-    adjustHeapBytes(0);
+    updateMemoryAccount();
     return replaced;
   }
 
-  /**
-   * Adjusts the bytes that a leader holds for running calls and parked work, and updates the memory
-   * account.
-   */
-  void adjustHeapBytes(long deltaBytes) {
-    leaderBytes += deltaBytes;
+  private void updateMemoryAccount() {
     long indexBytes = Math.max(index.bytes(), (long) TIMER_BYTES * size());
-    memory.set(leaderBytes + calls.heapBytes() + shortTimerCache.bytes() + indexBytes);
-  }
-
-  boolean hasMemoryFor(long bytes) {
-    return memory.hasRoom(bytes);
+    memory.set(shortTimerCache.bytes() + indexBytes);
   }
 
   private void dequeue(TimerIndexEntry indexEntry) {
-    queueOf(indexEntry).remove(indexEntry);
+    queueOf(indexEntry.kind()).remove(indexEntry);
     claimedOffsets.remove(indexEntry.offset());
     parkedCount -= Integer.signum(indexEntry.failures());
   }
 
   private void enqueue(TimerIndexEntry indexEntry) {
-    queueOf(indexEntry).add(indexEntry);
+    queueOf(indexEntry.kind()).add(indexEntry);
     parkedCount += Integer.signum(indexEntry.failures());
   }
 
-  /** Returns the committed timer or call with this record key, or null. */
-  public @Nullable TimerIndexEntry find(ByteBuffer key) {
+  /** Returns the committed timer with this record key, or null. */
+  @Nullable TimerIndexEntry find(ByteBuffer key) {
     StreamHead head = index.get(key);
     return head.offset() < 0 ? null : TimerIndexEntry.of(head);
   }
 
   /** Returns when the next timer of this kind is due, on the clock that the kind uses. */
   long nextDueMs(TimerIndexEntry.Kind kind) {
-    TimerIndexEntry first = timerQueueOf(kind).first();
+    TimerIndexEntry first = queueOf(kind).first();
     return first == null ? NEVER : first.dueMs();
   }
 
@@ -219,29 +165,16 @@ public final class MachineTimers {
    * not handed out again unless it is rescheduled.
    */
   TimerIndexEntry claim(TimerIndexEntry.Kind kind) {
-    TimerIndexEntry first = timerQueueOf(kind).first();
+    TimerIndexEntry first = queueOf(kind).first();
     if (first == null) {
       throw new IllegalStateException("a timer must be due before it is claimed");
     }
-    claim(first);
+    queueOf(kind).remove(first);
+    claimedOffsets.add(first.offset());
     return first;
   }
 
-  /**
-   * Removes a timer or call from its queue, and marks it as being processed until it is rescheduled
-   * or a committed record ends it.
-   */
-  void claim(TimerIndexEntry indexEntry) {
-    queueOf(indexEntry).remove(indexEntry);
-    claimedOffsets.add(indexEntry.offset());
-  }
-
-  /** Returns the earliest external call in the queue, or null if the queue is empty. */
-  @Nullable TimerIndexEntry firstCall(int callQueue) {
-    return queueOf(callQueue).first();
-  }
-
-  /** Returns whether the leader is processing this timer or call. */
+  /** Returns whether the leader is processing this timer. */
   boolean isClaimed(TimerIndexEntry indexEntry) {
     return claimedOffsets.contains(indexEntry.offset());
   }
@@ -252,7 +185,7 @@ public final class MachineTimers {
    * @param key the timer's record key, or null if the record is unreadable, in which case the whole
    *     index is scanned
    */
-  public void reschedule(@Nullable ByteBuffer key, TimerIndexEntry from, TimerIndexEntry to) {
+  void reschedule(@Nullable ByteBuffer key, TimerIndexEntry from, TimerIndexEntry to) {
     dequeue(from);
     if (key == null) {
       index.updateSequenceNrs((bits, offset) -> offset == to.offset() ? to.bits() : bits);
@@ -267,21 +200,12 @@ public final class MachineTimers {
     if (!memory.hasRoom((long) TIMER_BYTES * additionalTimers)) {
       throw new MachineFailure(
           ErrorCode.MEMORY_FULL,
-          "its partition has %s timers and external calls, and %s"
-              .formatted(size(), memory.rejectionMessage()));
+          "its partition has %s timers, and %s".formatted(size(), memory.rejectionMessage()));
     }
   }
 
   public int size() {
     return index.size();
-  }
-
-  /**
-   * Returns the number of pending external calls, plus the stored outcomes whose handler has yet to
-   * succeed.
-   */
-  public int callAndResultCount() {
-    return callsAndResults;
   }
 
   /**
@@ -294,17 +218,14 @@ public final class MachineTimers {
 
   public void writeCheckpoint(CheckpointWriter out) {
     out.addIndex(index);
-    out.fields.writeVarlong(parkedCount).writeVarlong(callsAndResults);
-    calls.writeCheckpoint(out);
+    out.fields.writeVarlong(parkedCount);
   }
 
   public void readCheckpoint(CheckpointReader in) {
     in.readIndex(index);
     parkedCount = (int) in.fields.readVarlong();
-    callsAndResults = (int) in.fields.readVarlong();
-    calls.readCheckpoint(in, memory);
     // A leader's checkpoint contains failure counts and retry times that applied only to its epoch.
     reset();
-    adjustHeapBytes(0);
+    updateMemoryAccount();
   }
 }

@@ -7,8 +7,7 @@ import io.tidemark.machines.internal.core.model.MachineFailure;
  * Lets an operator break a crash loop caused by a state machine's timer. Timers are durable, so a
  * handler that crashes the JVM would run again on each new leader. The guard logs which timers are
  * executing, and blocks those listed in {@code tidemark.paused-timers}. A timer's name is {@code
- * TYPE/MACHINE/KEY}: the state machine's type and ID, and the timer's key. Received messages and
- * external calls are guarded in the same way.
+ * TYPE/MACHINE/KEY}: the state machine's type and ID, and the timer's key.
  */
 public interface TimerCrashGuard {
   String SETTING = "tidemark.paused-timers";

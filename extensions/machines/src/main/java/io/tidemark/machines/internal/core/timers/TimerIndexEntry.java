@@ -7,25 +7,22 @@ import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.machines.internal.core.model.TimerRecord;
 
 /**
- * The in-memory entry for a durable timer or external call: when it is due, and the log offset of
- * its full record. It is packed into two longs, because a partition can have millions of timers.
- * Entries are ordered by due time, and then by offset.
+ * The in-memory entry for a durable timer: when it is due, and the log offset of its full record.
+ * It is packed into two longs, because a partition can have millions of timers. Entries are ordered
+ * by due time, and then by offset.
  *
  * @param bits the packed fields, starting at the most significant bit: the due time in
- *     milliseconds, a number that identifies an external call's Java class, the base-2 logarithm of
- *     the record's size, the number of failed attempts under this leader, and whether the due time
- *     is wall-clock time rather than a reading of {@code MonotonicClusterTime}, the clock that
- *     measures timer delays across failovers
+ *     milliseconds, the base-2 logarithm of the record's size, the number of failed attempts under
+ *     this leader, and whether the due time is wall-clock time rather than a reading of {@code
+ *     MonotonicClusterTime}, the clock that measures timer delays across failovers
  */
 public record TimerIndexEntry(long bits, long offset) implements Comparable<TimerIndexEntry> {
-  static final int MAX_CALL_CLASS = 255;
 
   private static final int MAX_FAILURES = 7;
   private static final long INITIAL_BACKOFF_MS = SECONDS.toMillis(1);
   private static final long MAX_BACKOFF_MS = MINUTES.toMillis(1);
   private static final int SIZE_SHIFT = 4;
-  private static final int CLASS_SHIFT = 9;
-  private static final int TIME_SHIFT = 17;
+  private static final int TIME_SHIFT = 9;
   private static final long MAX_DUE_MS = Long.MAX_VALUE >> TIME_SHIFT;
 
   /**
@@ -40,10 +37,6 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
 
   /** Creates the entry for a timer whose record has this offset and size. */
   static TimerIndexEntry of(TimerRecord record, long offset, int bytes) {
-    if (record.progress() != null) {
-      // The result or failure of a call has no delay to wait for.
-      return new TimerIndexEntry(packTimeAndSize(record.startedMs(), bytes), offset);
-    }
     boolean isWallClockTime = record.timer().atMs() >= 0;
     // Add 1 ms, because the start time was rounded down and a delay must never end early.
     long dueMs =
@@ -51,12 +44,6 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
             ? record.timer().atMs()
             : record.startedMs() + 1 + Math.min(record.timer().delayMs(), MAX_DUE_MS);
     return new TimerIndexEntry(packTimeAndSize(dueMs, bytes) | (isWallClockTime ? 1 : 0), offset);
-  }
-
-  /** Creates the entry for an external call, which is due as soon as it is committed. */
-  static TimerIndexEntry ofCall(TimerRecord record, long offset, int bytes, int callClass) {
-    return new TimerIndexEntry(
-        packTimeAndSize(record.startedMs(), bytes) | ((long) callClass << CLASS_SHIFT), offset);
   }
 
   /** Converts the two numbers that the timer index stores into an entry. */
@@ -70,59 +57,19 @@ public record TimerIndexEntry(long bits, long offset) implements Comparable<Time
   }
 
   /** Returns this entry with another due time, in monotonic cluster time. */
-  public TimerIndexEntry rescheduled(long dueMs, int failures) {
-    long callClassBits = (long) callClass() << CLASS_SHIFT;
+  TimerIndexEntry rescheduled(long dueMs, int failures) {
     return new TimerIndexEntry(
-        packTimeAndSize(dueMs, bytes()) | callClassBits | (2L * Math.min(failures, MAX_FAILURES)),
-        offset);
+        packTimeAndSize(dueMs, bytes()) | (2L * Math.min(failures, MAX_FAILURES)), offset);
   }
 
-  /**
-   * Returns the entry for the next attempt, with exponential backoff and, for external calls,
-   * jitter.
-   */
+  /** Returns the entry for the next attempt, with exponential backoff. */
   TimerIndexEntry afterFailure(long nowMs) {
     long backoffMs = Math.min(INITIAL_BACKOFF_MS << failures(), MAX_BACKOFF_MS);
-    long jitterMs =
-        isCall() ? (((offset + nowMs) * 0x9E3779B97F4A7C15L) >>> 32) % (backoffMs / 2) : 0;
-    return rescheduled(nowMs + backoffMs - jitterMs, failures() + 1);
+    return rescheduled(nowMs + backoffMs, failures() + 1);
   }
 
   public long dueMs() {
     return bits >> TIME_SHIFT;
-  }
-
-  /**
-   * Returns whether the entry has no due time, like a message that waits behind a failed one, or a
-   * call that has no attempts left.
-   */
-  public boolean isNeverDue() {
-    return dueMs() == MAX_DUE_MS;
-  }
-
-  /**
-   * Returns the number that {@link PendingExternalCalls} gave the call's class, or 0 if this entry
-   * is not an external call.
-   */
-  int callClass() {
-    return (int) (bits >> CLASS_SHIFT) & MAX_CALL_CLASS;
-  }
-
-  /**
-   * Returns the index of the queue in which this external call waits. Each class of call has two
-   * queues: one for first attempts, and one for retries.
-   */
-  int callQueueIndex() {
-    return 2 * (callClass() - 1) + Integer.signum(failures());
-  }
-
-  /** Returns whether an operator has asked to retry this parked work now. */
-  boolean isRetryRequested() {
-    return failures() > 0 && dueMs() == 0;
-  }
-
-  boolean isCall() {
-    return callClass() > 0;
   }
 
   /** Returns the record's size, rounded up to a power of two. */

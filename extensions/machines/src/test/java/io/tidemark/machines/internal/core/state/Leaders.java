@@ -20,7 +20,6 @@ import io.tidemark.internal.protocol.replica.ReadStreamRequest;
 import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.QueryPeer;
-import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.protocol.replica.SessionResponse.Replied;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.Record;
@@ -28,18 +27,15 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.standby.Standby;
 import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
-import io.tidemark.machines.ExternalCalls;
 import io.tidemark.machines.MachineType;
-import io.tidemark.machines.internal.CodecContext;
 import io.tidemark.machines.internal.MachineTypeAccess;
 import io.tidemark.machines.internal.MachineTypeLogic;
+import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.MachineHost;
 import io.tidemark.machines.internal.core.MachinesStatus;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.MachineReply;
-import io.tidemark.machines.internal.core.timers.ExternalCallAttempts;
-import io.tidemark.machines.internal.core.timers.TimerCrashGuard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -55,32 +51,17 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** The standbys of several partitions, with logs, a network and a clock that the test controls. */
-public final class Leaders implements ExternalCallAttempts.Environment {
-  public final List<SessionRequest> deliveries = new ArrayList<>();
-  public final CodecContext codec = new CodecContext(getClass().getClassLoader());
+/** The standbys of state machine partitions, with logs and a clock that the test controls. */
+public final class Leaders {
+  private final AkkaSerializerBindings bindings =
+      new AkkaSerializerBindings(getClass().getClassLoader());
   private final Map<PartitionId, Partition> partitions = new LinkedHashMap<>();
   private final Queue<Runnable> steps = new ArrayDeque<>();
   private MetadataImage image = MetadataImage.EMPTY;
   private long nowMs;
-  public boolean isNetworkPartitioned;
-  boolean commits = true;
   public boolean hasMoreCapablePeer;
-  public String diskFull;
   public List<Integer> replicas = List.of(1);
   public MemoryBudget memory = MemoryBudget.unlimited();
-  public ExternalCalls calls = ExternalCalls.none();
-  Consumer<Runnable> callThreads = Runnable::run;
-
-  @Override
-  public long nowNanos() {
-    return nowMs * 1_000_000;
-  }
-
-  @Override
-  public Consumer<Runnable> newExecutor() {
-    return it -> callThreads.accept(it);
-  }
 
   /** Returns its first partition. */
   public Partition start(MachineType<?, ?> type, int count) {
@@ -88,17 +69,12 @@ public final class Leaders implements ExternalCallAttempts.Environment {
     change(new MetadataRecord.TopicCreated(type.topic(), topic, Map.of()));
     for (int i = count - 1; i >= 0; i--) {
       Partition it =
-          new Partition(new PartitionId(topic, i), MachineTypeAccess.logicOf(type, calls, codec));
+          new Partition(new PartitionId(topic, i), MachineTypeAccess.logicOf(type, bindings));
       partitions.put(it.id, it);
       it.restart();
     }
     advanceMillis(100);
     return partitions.get(new PartitionId(topic, 0));
-  }
-
-  public void remove(Partition any) {
-    partitions.keySet().removeIf(it -> it.topicId().equals(any.id.topicId()));
-    change(new MetadataRecord.TopicDeleted(any.id.topicId()));
   }
 
   public void setSideEffectsPaused(boolean isOn) {
@@ -112,28 +88,20 @@ public final class Leaders implements ExternalCallAttempts.Environment {
     partitions.values().forEach(it -> it.input(core -> core.handleMetadataChange(image)));
   }
 
-  /** Runs commits, requests and answers, without a tick. Returns whether more wait. */
-  public boolean runSteps(int count) {
-    for (int i = 0; i < count && !steps.isEmpty(); i++) {
+  /** Runs commits, requests and responses, without a tick. */
+  private void runSteps() {
+    while (!steps.isEmpty()) {
       steps.remove().run();
     }
-    return !steps.isEmpty();
   }
 
   public void advanceMillis(long ms) {
-    runSteps(Integer.MAX_VALUE);
+    runSteps();
     for (long end = nowMs + ms; nowMs < end; ) {
       nowMs += 50;
       partitions.values().forEach(it -> it.input(Standby::handleTimePassed));
-      runSteps(Integer.MAX_VALUE);
+      runSteps();
     }
-  }
-
-  public SessionResponse deliver(SessionRequest request) {
-    List<Response> responses = new ArrayList<>();
-    partitions.get(request.partition()).input(it -> it.handleRequest(request, responses::add));
-    advanceMillis(100);
-    return (SessionResponse) responses.get(0);
   }
 
   public final class Partition {
@@ -143,7 +111,6 @@ public final class Leaders implements ExternalCallAttempts.Environment {
     private MachineTypeLogic<?> logic;
     private MachineHost<?> machines;
     private Standby core;
-    ExternalCallAttempts attempts;
     private int epoch;
 
     Partition(PartitionId id, MachineTypeLogic<?> logic) {
@@ -152,20 +119,19 @@ public final class Leaders implements ExternalCallAttempts.Environment {
     }
 
     public void update(MachineType<?, ?> type) {
-      logic = MachineTypeAccess.logicOf(type, calls, codec);
+      logic = MachineTypeAccess.logicOf(type, bindings);
       restart();
     }
 
     public void restart() {
-      attempts = new ExternalCallAttempts(logic, TimerCrashGuard.NONE, Leaders.this);
       Standby.Setup setup =
           new Standby.Setup(
               1,
               id,
-              host -> machines = new MachineHost<>(logic, host, id.topicId(), attempts),
+              host -> machines = new MachineHost<>(logic, host, id.topicId()),
               status -> {},
               SessionRequest.SESSION_TIMEOUT_NANOS,
-              () -> diskFull,
+              () -> null,
               memory,
               CheckpointScheduler.Setup.NONE);
       core = new Standby(setup, 0);
@@ -188,12 +154,11 @@ public final class Leaders implements ExternalCallAttempts.Environment {
       ByteBuffer reply = machines.handleCommand(call.encode());
       input(Standby::handleDeadline);
       // Like the runtime, it calls again when the command has waited for the log.
-      return reply == null && runSteps(0) ? callAfterSteps(call) : MachineReply.decode(reply);
-    }
-
-    private MachineReply callAfterSteps(MachineCall call) {
-      advanceMillis(0);
-      return call(call);
+      if (reply == null && !steps.isEmpty()) {
+        runSteps();
+        return call(call);
+      }
+      return MachineReply.decode(reply);
     }
 
     public MachineReply read(MachineCall call) {
@@ -221,10 +186,6 @@ public final class Leaders implements ExternalCallAttempts.Environment {
 
     public boolean isFitToLead() {
       return machines.isHealthy();
-    }
-
-    public long pendingMessageBytes() {
-      return machines.parts.senderContext.memory().bytes();
     }
 
     public MachinesStatus status() {
@@ -263,8 +224,6 @@ public final class Leaders implements ExternalCallAttempts.Environment {
       for (var effect : input.apply(own.atTime(nowMs * 1_000_000, AgreedTime.exactly(nowMs)))) {
         if (effect instanceof CoordinatorRuntimeEffect.Send it) {
           steps.add(() -> serve(it.request(), responderFor(own, it.requestId())));
-        } else if (effect instanceof CoordinatorRuntimeEffect.Launch it) {
-          it.work().accept(responderFor(own, it.requestId()));
         } else if (effect instanceof CoordinatorRuntimeEffect.Offload it) {
           responderFor(own, it.requestId()).accept(it.work().get());
         } else if (effect instanceof CoordinatorRuntimeEffect.Fault it) {
@@ -280,16 +239,10 @@ public final class Leaders implements ExternalCallAttempts.Environment {
     }
 
     private void serve(Object request, Consumer<Response> respond) {
-      if (request instanceof SessionRequest it) {
-        deliveries.add(it);
-        if (hasMoreCapablePeer && it instanceof QueryPeer) {
-          respond.accept(
-              Replied.of(
-                  0, List.of(ByteBuffer.wrap(new byte[] {PeerCapabilityPoller.WOULD_LEAD}))));
-        } else if (!isNetworkPartitioned && partitions.containsKey(it.partition())) {
-          partitions.get(it.partition()).input(other -> other.handleRequest(it, respond));
-        }
-      } else if (request instanceof ProduceRequest it && it.leaderEpoch() == epoch && commits) {
+      if (request instanceof QueryPeer && hasMoreCapablePeer) {
+        respond.accept(
+            Replied.of(0, List.of(ByteBuffer.wrap(new byte[] {PeerCapabilityPoller.WOULD_LEAD}))));
+      } else if (request instanceof ProduceRequest it && it.leaderEpoch() == epoch) {
         respond.accept(
             new ProduceResponse(ErrorCode.NONE, end(), 0, FetchResponse.CurrentLeader.UNKNOWN, ""));
         log.add(RecordBatch.at(LengthPrefixedList.copyOf(it.batches()).putLong(0, end()), 0));

@@ -3,17 +3,14 @@ package io.tidemark.machines.internal.core.timers;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.internal.core.HostedPartition;
 import io.tidemark.machines.internal.core.model.MachineFailure;
 import io.tidemark.machines.internal.core.model.MachineLogic;
-import io.tidemark.machines.internal.core.model.MonotonicClusterTime;
 import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.machines.internal.core.model.TimerRecord;
 import java.util.List;
-import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -25,18 +22,16 @@ class ParkedWorkListTest {
   ParkedWorkListTest() {
     HostedPartition<Integer> partition = new HostedPartition<>();
     partition.lead(MachineType.<Object, Integer>of("counter", 0));
-    var host = partition.host.parts.context;
-    parked =
-        new ParkedWorkList(
-            host,
-            new MachineTimers(
-                new MonotonicClusterTime(host),
-                host.openMemoryAccount(MemoryCategory.TIMERS),
-                new UUID(1, 2)));
+    parked = new ParkedWorkList(partition.host.parts.context);
   }
 
   private void failTimerOf(int machine) {
-    var timer = new MachineLogic.Timer("reminder", Payload.NONE, 0, -1);
+    failTimerOf(machine, "Remind");
+  }
+
+  private void failTimerOf(int machine, String command) {
+    var timer =
+        new MachineLogic.Timer("reminder", new Payload(command, Payload.NONE.bytes()), 0, -1);
     parked.recordFailure(
         new TimerIndexEntry(0, machine),
         new TimerRecord("m" + machine, timer, 0),
@@ -51,13 +46,23 @@ class ParkedWorkListTest {
   }
 
   @Test
-  void a_full_list_drops_its_oldest_entry_only_for_the_machine_that_an_operator_inspects() {
+  void a_full_list_accepts_a_further_timer_only_after_an_entry_has_been_removed() {
     IntStream.rangeClosed(1, MAX_LISTED + 1).forEach(this::failTimerOf);
     assertListed(1, MAX_LISTED);
 
-    parked.prefer("m" + (MAX_LISTED + 1));
+    parked.remove(new TimerIndexEntry(0, 1));
     failTimerOf(MAX_LISTED + 1);
 
     assertListed(2, MAX_LISTED + 1);
+  }
+
+  @Test
+  void the_status_has_an_example_of_a_rare_failure_beside_a_frequent_one() {
+    IntStream.rangeClosed(1, 100).forEach(this::failTimerOf);
+    failTimerOf(101, "Expire");
+
+    assertEquals(
+        List.of("m1", "m101"),
+        parked.oldestOfEachCommand().stream().map(ParkedWorkEntry::id).toList());
   }
 }

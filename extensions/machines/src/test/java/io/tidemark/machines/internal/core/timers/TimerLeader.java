@@ -141,11 +141,6 @@ final class TimerLeader implements TimerScheduler.Runner {
   }
 
   @Override
-  public ExternalCallAttempts attempts() {
-    return new ExternalCallAttempts(null, TimerCrashGuard.NONE, host::nowNanos);
-  }
-
-  @Override
   public boolean mayFire() {
     return true;
   }
@@ -163,7 +158,7 @@ final class TimerLeader implements TimerScheduler.Runner {
   @Override
   public void fire(TimerRecord timer) {
     handler.accept(timer);
-    change(timer.tombstoneAfterFiring());
+    change(timer.tombstone());
     fired.add(timer.machineId());
   }
 }

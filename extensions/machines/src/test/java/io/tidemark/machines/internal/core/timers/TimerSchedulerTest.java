@@ -77,7 +77,7 @@ class TimerSchedulerTest {
           leader.tick(random.nextInt(10));
         }
         case 3, 4 -> {
-          leader.change(timer.tombstoneAfterFiring());
+          leader.change(timer.tombstone());
           expected.remove(timer.machineId());
         }
         default -> {
@@ -107,7 +107,7 @@ class TimerSchedulerTest {
   void
       timers_with_short_delays_fire_from_a_bounded_cache_and_stay_in_order_with_timers_read_from_the_log() {
     IntStream.range(0, 100).forEach(i -> leader.change(timerAfter(i, SHORT_DELAY_MS)));
-    leader.change(timerAfter(0, SHORT_DELAY_MS).tombstoneAfterFiring());
+    leader.change(timerAfter(0, SHORT_DELAY_MS).tombstone());
     leader.commit();
 
     leader.tick(10);
@@ -131,7 +131,7 @@ class TimerSchedulerTest {
         () -> leader.change(timerAfter(MACHINE_WITHOUT_TIMER, SHORT_DELAY_MS)));
 
     leader.change(timerAfter(0, SHORT_DELAY_MS));
-    leader.change(timerAfter(1, SHORT_DELAY_MS).tombstoneAfterFiring());
+    leader.change(timerAfter(1, SHORT_DELAY_MS).tombstone());
     leader.advanceMillis(10);
     assertEquals(0, leader.timers.size());
     leader.change(timerAfter(MACHINE_WITHOUT_TIMER, SHORT_DELAY_MS));

@@ -21,7 +21,7 @@ import java.util.stream.Collectors;
  * Finds problems with replicated state machines for the cluster's status, such as unreadable state,
  * replicas that differ from their leader, blocked handlers, or a node that has replicas of a state
  * machine type for which the application has not called {@code Machines.init} there. {@link
- * ParkedWorkDiagnosis} covers failing timers, external calls and messages.
+ * ParkedWorkDiagnosis} covers failing timers.
  *
  * <p>A faulty release usually affects every node in the same way, so each problem is reported once
  * per state machine type, with a list of the affected nodes.
@@ -61,8 +61,6 @@ final class MachineDiagnosis {
         .forEach((type, affected) -> problems.add(describeDiverged(type, affected)));
     groupFaultyByType(replicas, it -> it.report.silentMs() > BLOCKED_AFTER_MS)
         .forEach((type, affected) -> problems.add(describeBlocked(type, affected)));
-    groupFaultyByType(replicas, it -> !it.state().messages().waiting().isEmpty())
-        .forEach((type, affected) -> addWaitingMessageProblems(type, affected, problems));
     notStarted.forEach(
         (type, nodes) ->
             problems.add(
@@ -129,33 +127,6 @@ final class MachineDiagnosis {
         type,
         partitions.size() == 1 ? "has" : "have",
         QuantityFormatter.duration(silentMs));
-  }
-
-  /**
-   * Adds a problem for each state machine type to which these senders cannot deliver their
-   * messages.
-   */
-  private static void addWaitingMessageProblems(
-      String type, List<Replica> senders, List<Problem> problems) {
-    Map<String, List<String>> reasons = new TreeMap<>();
-    for (Replica sender : senders) {
-      sender
-          .state()
-          .messages()
-          .waiting()
-          .forEach(
-              (receiver, reason) ->
-                  reasons.computeIfAbsent(receiver, it -> new ArrayList<>()).add(reason));
-    }
-    reasons.forEach(
-        (receiver, partitionReasons) ->
-            problems.add(
-                Kind.MESSAGES_WAITING.of(
-                    "In %s, messages of type '%s' wait for type '%s': %s.",
-                    QuantityFormatter.count(partitionReasons.size(), "partition"),
-                    type,
-                    receiver,
-                    partitionReasons.get(0))));
   }
 
   /**

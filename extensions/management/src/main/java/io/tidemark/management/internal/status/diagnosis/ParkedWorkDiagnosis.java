@@ -2,31 +2,33 @@ package io.tidemark.management.internal.status.diagnosis;
 
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machines.internal.core.MachinesStatus;
-import io.tidemark.machines.internal.core.timers.ParkedWorkCause;
+import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
 import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.MachineReplicaReport;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.QuantityFormatter;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
- * Reports <em>parked work</em> in the cluster's status: the timers, external calls and messages of
- * state machines that have failed and are kept for a later retry.
+ * Reports <em>parked timers</em> in the cluster's status: the timers of state machines whose
+ * command has failed, and which are kept for a later retry.
  *
- * <p>It groups the items of each state machine type by the cause of their failure, across the whole
- * cluster. An outage of a payment API thus appears as one problem with a count, however many orders
- * it affects, and does not hide a rarer failure.
+ * <p>Each state machine type gets one problem with a count and an example, however many state
+ * machines are affected. Scheduled jobs use parked timers to show both failing and overdue runs.
+ * These are reported separately, so that a failing job does not hide one that hangs.
  */
 final class ParkedWorkDiagnosis {
-  private static final int MAX_CAUSES_PER_TYPE = 10;
+  /** The command of the timer with which a scheduled job shows that a run is overdue. */
+  private static final String OVERDUE_RUN = "OverdueRun";
+
+  private static final Pattern STACK_FRAME = Pattern.compile(" at [^ (]++\\([^()]*+\\)");
+  private static final int MAX_REASON_LENGTH = 600;
 
   private ParkedWorkDiagnosis() {}
 
@@ -40,70 +42,71 @@ final class ParkedWorkDiagnosis {
     return problems;
   }
 
-  /**
-   * Adds a problem for each of the main causes of a type's parked work, and one more that counts
-   * the remaining items.
-   */
+  /** Adds the problems for one type, from the reports of its partitions' leaders. */
   private static void addProblems(
       String type, List<MachinesStatus> partitions, List<Problem> problems) {
-    long unreportedItems = partitions.stream().mapToLong(MachinesStatus::parked).sum();
-    for (ParkedWorkCause cause : selectMainCauses(partitions)) {
-      problems.add(
-          describeCause(type, cause).withWork(new Problem.Work(type, cause.id(), cause.count())));
-      unreportedItems -= cause.count();
-    }
-    if (unreportedItems > 0) {
-      problems.add(
-          Kind.WORK_PARKED.of(
-              "Type '%s' has %s with causes that are not shown here.",
-              type, QuantityFormatter.count(unreportedItems, "more parked item")));
-    }
-  }
-
-  /**
-   * Selects the causes to report. The most frequent cause of each command class has priority, so
-   * that one class with many different failures cannot crowd out the others.
-   */
-  private static List<ParkedWorkCause> selectMainCauses(List<MachinesStatus> partitions) {
-    Map<String, ParkedWorkCause> byId = new TreeMap<>();
-    partitions.forEach(
-        status ->
-            status.parkedCauses().forEach(it -> byId.merge(it.id(), it, ParkedWorkCause::plus)));
-    List<ParkedWorkCause> bySize =
-        byId.values().stream().sorted(Comparator.comparingLong(it -> -it.count())).toList();
-    Map<String, ParkedWorkCause> largestByCommand = new LinkedHashMap<>();
-    bySize.forEach(it -> largestByCommand.putIfAbsent(it.command(), it));
-    return Stream.concat(largestByCommand.values().stream(), bySize.stream())
-        .distinct()
-        .limit(MAX_CAUSES_PER_TYPE)
-        // Sort by name, because sorting by count would move the dashboard's buttons whenever the
-        // counts change.
-        .sorted(Comparator.comparing(ParkedWorkCause::command).thenComparing(ParkedWorkCause::id))
-        .toList();
-  }
-
-  private static Problem describeCause(String type, ParkedWorkCause cause) {
-    String verb = cause.count() == 1 ? "is" : "are";
-    String label = cause.count() == 1 ? "Reason: " : "For example: ";
+    long count = partitions.stream().mapToLong(MachinesStatus::parked).sum();
+    List<ParkedWorkEntry> examples =
+        partitions.stream().flatMap(it -> it.oldestParked().stream()).toList();
     if (type.equals(TopicName.JOBS_TYPE)) {
-      String jobs = QuantityFormatter.count(cause.count(), "scheduled job");
-      Problem problem =
-          cause.command().equals("OverdueRun")
-              ? Kind.JOB_OVERDUE.of("%s %s overdue.", jobs, verb)
-              : Kind.WORK_PARKED.of("%s %s failing.", jobs, verb);
-      // Omit the exception's class, which says nothing about the failure. The job's timer throws it
-      // only in order to be parked.
-      return problem.withDetails(
-          label + cause.example().replaceFirst("^java.lang.IllegalStateException: ", ""));
+      addJobProblems(count, examples, problems);
+      return;
     }
-    return Kind.WORK_PARKED
-        .of(
-            "%s (%s) of type '%s' %s parked%s.",
-            QuantityFormatter.count(cause.count(), cause.kind()),
-            cause.command(),
-            type,
-            verb,
-            cause.isMixed() ? " for various reasons" : "")
-        .withDetails(label + cause.example());
+    problems.add(
+        Kind.WORK_PARKED
+            .of(
+                "%s of type '%s' %s parked.",
+                QuantityFormatter.count(count, "timer"), type, count == 1 ? "is" : "are")
+            .withDetails(examples.isEmpty() ? "" : describeTimer(examples.get(0), count)));
+  }
+
+  private static String describeTimer(ParkedWorkEntry timer, long count) {
+    return "%s '%s' (%s) of state machine '%s' failed: %s"
+        .formatted(
+            count == 1 ? "Timer" : "For example, timer",
+            timer.key(),
+            timer.command(),
+            timer.id(),
+            shortReasonOf(timer));
+  }
+
+  /** Adds one problem for the scheduled jobs that fail, and one for those that are overdue. */
+  private static void addJobProblems(
+      long count, List<ParkedWorkEntry> examples, List<Problem> problems) {
+    Optional<ParkedWorkEntry> overdue =
+        examples.stream().filter(it -> it.command().equals(OVERDUE_RUN)).findFirst();
+    Optional<ParkedWorkEntry> failing =
+        examples.stream().filter(it -> !it.command().equals(OVERDUE_RUN)).findFirst();
+    String subject;
+    if (overdue.isPresent() && failing.isPresent()) {
+      // The leader reports only the sum of both kinds.
+      subject = "At least 1 scheduled job is";
+    } else {
+      subject = QuantityFormatter.count(count, "scheduled job") + (count == 1 ? " is" : " are");
+    }
+    if (failing.isPresent() || overdue.isEmpty()) {
+      problems.add(
+          Kind.WORK_PARKED
+              .of("%s failing.", subject)
+              .withDetails(failing.map(it -> describeRun(it, count)).orElse("")));
+    }
+    overdue.ifPresent(
+        run ->
+            problems.add(
+                Kind.JOB_OVERDUE.of("%s overdue.", subject).withDetails(describeRun(run, count))));
+  }
+
+  private static String describeRun(ParkedWorkEntry timer, long count) {
+    // Omit the exception's class, which says nothing about the failure. The job's timer throws it
+    // only in order to be parked.
+    return (count == 1 ? "Reason: " : "For example: ")
+        + shortReasonOf(timer).replaceFirst("^java.lang.IllegalStateException: ", "");
+  }
+
+  /** Shortens the reason for a timer's failure to one line without stack frames. */
+  private static String shortReasonOf(ParkedWorkEntry timer) {
+    String line = STACK_FRAME.matcher(timer.reason()).replaceAll("").replace('\n', ' ');
+    int length = Math.min(MAX_REASON_LENGTH, line.codePointCount(0, line.length()));
+    return line.substring(0, line.offsetByCodePoints(0, length));
   }
 }

@@ -12,27 +12,13 @@ import org.jspecify.annotations.Nullable;
  * @param summary says what is wrong, without any of the application's data
  * @param text the summary, followed by details that may quote the application's data
  * @param advice says what to do
- * @param work identifies the failed timers, external calls or messages that the operator can retry
- *     or discard together; null for other problems
  */
-public record Problem(
-    Kind kind, Severity severity, String summary, String text, String advice, @Nullable Work work) {
-  /** The parked work of one state machine type that has the same cause. */
-  public record Work(String type, String cause, long count) {}
-
-  /**
-   * Returns a copy that offers the operator this parked work to retry or discard, or nothing if it
-   * is null.
-   */
-  Problem withWork(@Nullable Work parked) {
-    return new Problem(kind, severity, summary, text, advice, parked);
-  }
-
+public record Problem(Kind kind, Severity severity, String summary, String text, String advice) {
   /** Adds details that only callers who may read the application's data are allowed to see. */
   Problem withDetails(String details) {
     return details.isEmpty()
         ? this
-        : new Problem(kind, severity, summary, summary + " " + details, advice, work);
+        : new Problem(kind, severity, summary, summary + " " + details, advice);
   }
 
   /**
@@ -44,8 +30,7 @@ public record Problem(
     if (!hasDetails) {
       return this;
     }
-    return withDetails("The details need a login that may read state machines and entities.")
-        .withWork(null);
+    return withDetails("The details need a login that may read state machines and entities.");
   }
 
   /**
@@ -123,13 +108,10 @@ public record Problem(
         "A handler or a serializer does not return. Take a thread dump, and restart the node."),
     WORK_PARKED(
         Severity.WARNING,
-        "Fix the handler or the called service, and retry the work. Discard it if it can never succeed."),
+        "Fix the cause; the leader keeps retrying. 'tidemark machine TYPE' lists the parked timers. Discard a timer if it can never succeed."),
     JOB_OVERDUE(
         Severity.WARNING,
-        "Later runs wait for this one. If it hangs, retry it to start it again, or discard it to skip it."),
-    MESSAGES_WAITING(
-        Severity.WARNING,
-        "Start the receiving type, or repair its partitions. The messages are kept and retried."),
+        "Later runs wait for this one. If it hangs, retry it to start it again, or discard it to skip it. 'tidemark machine tidemark.jobs' lists the overdue runs."),
     MACHINE_FAILED(
         Severity.WARNING,
         "The state machine's data is unchanged. Requests to it fail unless another replica can read it. Deploy code that can read it to this node."),
@@ -189,7 +171,7 @@ public record Problem(
     /** Creates a problem of this kind, with a summary from a format string. */
     Problem of(String format, @Nullable Object... arguments) {
       String text = String.format(Locale.ROOT, format, arguments);
-      return new Problem(this, severity, text, text, advice, /* work= */ null);
+      return new Problem(this, severity, text, text, advice);
     }
   }
 }

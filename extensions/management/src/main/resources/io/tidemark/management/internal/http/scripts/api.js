@@ -5,7 +5,7 @@ const LONG_TIMEOUT_MS = 15000;
 const MAX_PARAMETER_LENGTH_IN_URI = 500;
 
 /** The endpoints that wait for a partition's leader, and therefore get the long timeout. */
-const SLOW_ENDPOINTS = ['records', 'entity', 'machine', 'parked', 'list', 'type'];
+const SLOW_ENDPOINTS = ['records', 'entity', 'machine', 'parked'];
 
 /** A failure with a message for the operator, as opposed to a node that did not respond at all. */
 export class ApiError extends Error {

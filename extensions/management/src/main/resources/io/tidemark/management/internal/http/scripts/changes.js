@@ -1,9 +1,9 @@
-// Carries out the changes that an operator requests, such as draining a node or discarding parked
-// work. Risky changes need a confirmation, and the outcome appears below the cluster's status.
+// Carries out the changes that an operator requests, such as draining a node or discarding a timer.
+// Risky changes need a confirmation, and the outcome appears below the cluster's status.
 
 import {ApiError, request} from './api.js';
 import {byId, render} from './dom.js';
-import {formatDateTime, formatNumber} from './format.js';
+import {formatDateTime} from './format.js';
 import {currentView, reloadView, renderError} from './views.js';
 
 const BACKUP_POLL_INTERVAL_MS = 500;
@@ -15,10 +15,8 @@ const BUTTON_HANDLERS = {
   drain: drainNode,
   activate: activateNode,
   backup: () => runChange(takeBackup),
-  retry: retryWork,
-  discard: discardWork,
-  retryAll: retryAllWork,
-  discardAll: discardAllWork,
+  retry: retryTimer,
+  discard: discardTimer,
 };
 
 /** Adds the listeners for all buttons and forms that change something. */
@@ -28,7 +26,6 @@ export function installChangeHandlers() {
       BUTTON_HANDLERS[target.dataset?.change]?.(target.dataset);
     }
   });
-  byId('send').onsubmit = sendCommand;
   byId('level').onsubmit = setLogLevel;
   byId('reset').onsubmit = resetOffsets;
   byId('reset').to.onchange = ({target}) => {
@@ -75,79 +72,26 @@ async function takeBackup() {
   return 'The backup is complete.';
 }
 
-async function retryWork({key}) {
-  const query = {...currentView().query, key};
-  await runChange(() => changeParkedItem(query, 'PUT', 'The next attempt has started.'));
+async function retryTimer({type, id, key}) {
+  await runChange(() => changeParkedTimer({type, id, key}, 'PUT', 'The next attempt has started.'));
 }
 
-async function discardWork({key}) {
-  const query = {...currentView().query, key};
-  const question = `Discard ${key} of state machine ${query.id}?`;
-  if (await confirmChange(question, describeDiscardEffect(query.type), 'Discard')) {
-    await runChange(() => changeParkedItem(query, 'DELETE', 'The work is discarded.'));
+async function discardTimer({type, id, key}) {
+  const question = `Discard timer ${key} of state machine ${id}?`;
+  const effect =
+    type === 'tidemark.jobs'
+      ? 'A discarded run is skipped, and its job continues with the next run.'
+      : 'A discarded timer is never attempted again.';
+  if (await confirmChange(question, effect, 'Discard')) {
+    await runChange(() => changeParkedTimer({type, id, key}, 'DELETE', 'The timer is discarded.'));
   }
 }
 
-async function retryAllWork({type, cause}) {
-  await runChange(() => changeAllParkedItems({type, cause}, 'PUT', 'Retried'));
-}
-
-async function discardAllWork({type, cause, text}) {
-  const effect = `${text}\n\n${describeDiscardEffect(type)}`;
-  if (await confirmChange('Discard all work with this cause?', effect, 'Discard all')) {
-    await runChange(() => changeAllParkedItems({type, cause}, 'DELETE', 'Discarded'));
-  }
-}
-
-function describeDiscardEffect(type) {
-  if (type === 'tidemark.jobs') {
-    return 'A discarded run is skipped, and its job continues with the next run.';
-  }
-  return (
-    'Discarded work is never attempted again. If the state machine that made an external call ' +
-    'or sent a message has an onFailure handler for it, that handler runs.'
-  );
-}
-
-/** Retries (PUT) or discards (DELETE) one parked item, and returns the outcome to show. */
-async function changeParkedItem(query, method, successText) {
-  const {found} = await request('parked', query, method);
+/** Retries (PUT) or discards (DELETE) a parked timer, and returns the outcome to show. */
+async function changeParkedTimer(timer, method, successText) {
+  const {found} = await request('parked', timer, method);
   reloadView();
-  return found ? successText : 'This work is no longer parked.';
-}
-
-/** Retries (PUT) or discards (DELETE) all parked items with one cause, one page per request. */
-async function changeAllParkedItems(query, method, verb) {
-  let count = 0;
-  let cursor = '';
-  const progress = () => `${verb} ${formatNumber(count)} ${count === 1 ? 'item' : 'items'}`;
-  try {
-    do {
-      const page = await request('parked', {...query, from: cursor}, method);
-      count += page.changed;
-      cursor = page.next;
-      renderOutcome('INFO', `${progress()} so far…`);
-    } while (cursor);
-  } catch (error) {
-    if (!(error instanceof ApiError)) throw error;
-    throw new ApiError(`${progress()} before this error: ${error.message}`, error.status);
-  }
-  reloadView();
-  return `${progress()}.`;
-}
-
-async function sendCommand(event) {
-  event.preventDefault();
-  const {type, id} = currentView().query;
-  const command = event.target.command.value;
-  const json = event.target.json.value;
-  if (await confirmChange(`Send ${command} to ${type} ${id}?`, json, 'Send')) {
-    await runChange(async () => {
-      const {reply} = await request('command', {type, id, command, json}, 'PUT');
-      return `${command} has run. Its reply is ${reply}`;
-    });
-    reloadView();
-  }
+  return found ? successText : 'This timer is no longer parked.';
 }
 
 function setLogLevel(event) {

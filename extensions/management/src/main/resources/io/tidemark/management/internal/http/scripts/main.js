@@ -70,8 +70,8 @@ async function pollStatus() {
 }
 
 /**
- * Keeps refreshing the view of state machines. It has its own, slower timer, because the leader
- * reads its log for each request, and a slow response must not delay the status.
+ * Keeps refreshing the view of state machines. It has its own, slower timer, because each request
+ * waits for partition leaders, and a slow response must not delay the status.
  */
 async function pollMachineView() {
   if (!document.hidden && currentView().name === 'machine') await reloadView();

@@ -4,7 +4,6 @@ import {ApiError, request} from './api.js';
 import {changeButton, eventItem, link, pill, table} from './components.js';
 import {byId, element, render} from './dom.js';
 import {formatDuration, formatNumber, formatSize, formatTime} from './format.js';
-import {mayRepair} from './permissions.js';
 
 const MAX_STRIP_CELLS = 36;
 const MAX_RATE_SAMPLES = 60;
@@ -92,29 +91,11 @@ function renderWriteRate(records) {
   render('rate', formatNumber(Math.round(rates.at(-1) ?? -1)));
 }
 
-/** Creates a list item for a problem. Parked work gets buttons to retry or discard it. */
-function problemItem({severity, summary, text, advice, work}) {
-  if (!work) {
-    return element(
-      'li',
-      pill(severity, severity),
-      element('div', element('b', text), element('p.muted', advice)),
-    );
-  }
-  const details = text.slice(summary.length);
-  const selection = {type: work.type, cause: work.cause};
+function problemItem({severity, text, advice}) {
   return element(
     'li',
     pill(severity, severity),
-    element('div', element('b', summary), details, element('p.muted.advice', advice)),
-    element(
-      'span.repair',
-      link('Show', 'machine', selection),
-      mayRepair(work.type) && [
-        changeButton('Retry all', 'retryAll', selection),
-        changeButton('Discard all…', 'discardAll', {...selection, text}),
-      ],
-    ),
+    element('div', element('b', text), element('p.muted', advice)),
   );
 }
 
@@ -125,7 +106,6 @@ function machineTypeTable(types) {
       'State machines',
       'In memory',
       'Timers',
-      'Pending',
       'Parked',
       'Partitions led',
       'Leaders',
@@ -136,7 +116,6 @@ function machineTypeTable(types) {
       formatNumber(it.machines),
       formatNumber(it.inMemory),
       formatNumber(it.timers),
-      formatNumber(it.pending),
       it.parked > 0 ? pill('WARNING', formatNumber(it.parked)) : '0',
       pill(it.led < it.partitions ? 'CRITICAL' : 'GOOD', `${it.led} of ${it.partitions}`),
       Object.entries(it.leaders)

@@ -5,13 +5,7 @@ import {request} from './api.js';
 import {link, table} from './components.js';
 import {byId, render} from './dom.js';
 import {formatNumber} from './format.js';
-import {
-  machineDetails,
-  machineIdList,
-  machineTypeTabs,
-  parkedWorkTable,
-  renderCommandForm,
-} from './machine.js';
+import {machineDetails, parkedTimerTable} from './machine.js';
 import {partitionDetails, partitionTitle} from './partition.js';
 import {entityTable, PAGED_TABLES, recordTable, topicTables} from './tables.js';
 
@@ -44,18 +38,9 @@ export const currentView = () => current;
 export function openView(name, query) {
   const isMachineType = name === 'machine' && !query.id;
   render('title', isMachineType ? 'State machines' : `${VIEWS[name].title} ${query.id ?? ''}`);
-  renderCommandForm({});
-  for (const id of ['table', 'tabs', 'note', 'error', 'outcome']) render(id);
+  for (const id of ['table', 'note', 'error', 'outcome']) render(id);
   for (const id of ['fold', 'previous', 'next']) setPagingButton(id, null);
-  updateView({
-    name,
-    query,
-    from: 0,
-    cursor: null,
-    previousCursors: [],
-    hideInternal: true,
-    typeDescription: null,
-  });
+  updateView({name, query, from: 0, cursor: null, hideInternal: true});
 }
 
 /** Changes some properties of the current view, such as its page, and loads it again. */
@@ -180,61 +165,21 @@ async function loadEntity(view) {
   setPagingButton('next', next > 0 && {from: next});
 }
 
+/** Shows the state machine that the query names, or else the parked timers of its type. */
 async function loadMachine(view) {
-  const {query, cursor, previousCursors} = view;
-  if (!query.type) {
-    render('note', 'Choose a type. Without an ID, you get its parked work and its lists.');
-    return;
+  const {type, id} = view.query;
+  if (!type) {
+    render('note', 'Choose a type. Without an ID, you get its parked timers.');
+  } else if (id) {
+    const machine = await request('machine', {type, id});
+    if (view !== current) return;
+    render('table', machineDetails(type, machine));
+  } else {
+    const {parked} = await request('parked', {type});
+    if (view !== current) return;
+    render('table', parkedTimerTable(type, parked));
+    render('note', `Parked timers listed: ${formatNumber(parked.length)}`);
   }
-  const [{content, note, nextCursor}, typeDescription] = await Promise.all([
-    fetchMachinePage({...query, from: cursor ?? ''}),
-    view.typeDescription ?? request('type', query),
-  ]);
-  if (view !== current) return;
-  // Fill the form only once, or a refresh would replace the JSON that the operator is typing.
-  if (!view.typeDescription) renderCommandForm(query.id ? typeDescription.commands : {});
-  view.typeDescription = typeDescription;
-  render('tabs', machineTypeTabs(query, typeDescription.lists));
-  render('table', content);
-  render('note', note);
-  setPagingButton(
-    'previous',
-    previousCursors.length > 0 && {
-      cursor: previousCursors.at(-1),
-      previousCursors: previousCursors.slice(0, -1),
-    },
-  );
-  setPagingButton(
-    'next',
-    nextCursor && {cursor: nextCursor, previousCursors: [...previousCursors, cursor]},
-  );
-}
-
-/** Fetches the state machine or the list that the query names, or else the type's parked work. */
-async function fetchMachinePage(query) {
-  if (query.id) {
-    const {machine} = await request('machine', query);
-    return {
-      content: machineDetails(machine),
-      note: 'The timeline shows what compaction has left in the log.',
-      nextCursor: machine.timeline.older,
-    };
-  }
-  if (query.list) {
-    const {ids, next} = await request('list', query);
-    return {
-      content: machineIdList(query.type, ids),
-      note: `IDs on this page: ${formatNumber(ids.length)}`,
-      nextCursor: next,
-    };
-  }
-  const {parked, next} = await request('parked', query);
-  const subject = query.cause ? 'Parked items with this cause' : 'Parked items';
-  return {
-    content: parkedWorkTable(query.type, parked),
-    note: `${subject} on this page: ${formatNumber(parked.length)}`,
-    nextCursor: next,
-  };
 }
 
 async function loadLogLevels(view) {

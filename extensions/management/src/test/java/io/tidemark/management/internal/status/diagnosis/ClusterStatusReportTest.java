@@ -32,9 +32,7 @@ import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicationDetails;
 import io.tidemark.machines.internal.core.MachinesStatus;
-import io.tidemark.machines.internal.core.messaging.MessagesStatus;
-import io.tidemark.machines.internal.core.timers.ExternalCallsStatus;
-import io.tidemark.machines.internal.core.timers.ParkedWorkCause;
+import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
 import io.tidemark.management.internal.status.ClusterHistory;
 import io.tidemark.management.internal.status.ClusterHistoryEvent;
 import io.tidemark.management.internal.status.ClusterView;
@@ -342,9 +340,6 @@ class ClusterStatusReportTest {
     assertTrue(status().healthy());
   }
 
-  private ParkedWorkCause parked;
-  private MessagesStatus messages = MessagesStatus.NONE;
-
   private void reportHealthyStandby(int id, boolean leads) {
     reportStandby(id, leads, /* silentMs= */ 0, /* divergences= */ 0, /* unavailable= */ 0);
   }
@@ -371,17 +366,14 @@ class ClusterStatusReportTest {
             /* machines= */ 7,
             /* inMemory= */ 5,
             /* timers= */ 2,
-            /* parked= */ parked == null ? 0 : 2,
-            /* oldestParked= */ null,
-            parked == null ? List.of() : List.of(parked),
+            /* parked= */ 0,
+            /* oldestParked= */ List.of(),
             /* commands= */ 0,
             /* failedCommands= */ 0,
             /* snapshots= */ 0,
             divergences,
             unavailable,
-            Map.of("hamlet", "no handler"),
-            messages,
-            ExternalCallsStatus.NONE);
+            Map.of("hamlet", "no handler"));
     reportMachineReplicas(
         id, List.of(new MachineReplicaReport(SHOWS, leads, unavailable == 0, silentMs, state)));
   }
@@ -408,8 +400,7 @@ class ClusterStatusReportTest {
 
   @Test
   void state_machines_are_counted_once_across_replicas_and_each_kind_of_fault_is_reported() {
-    apply(new MetadataRecord.TopicCreated("__machines.show", SHOWS.topicId(), Map.of()));
-    apply(new MetadataRecord.PartitionChanged(SHOWS, image.partition(ORDERS)));
+    startMachineType("show");
     List.of(1, 2, 3).forEach(id -> reportHealthyStandby(id, /* leads= */ id < 3));
     assertTrue(status().healthy());
     assertEquals(
@@ -419,7 +410,6 @@ class ClusterStatusReportTest {
                 /* machines= */ 7,
                 /* inMemory= */ 5,
                 /* timers= */ 2,
-                /* pending= */ 0,
                 /* parked= */ 0,
                 /* led= */ 1,
                 /* partitions= */ 1,
@@ -440,25 +430,78 @@ class ClusterStatusReportTest {
     assertOnly(Kind.MACHINES_BLOCKED, "blocked for 20 s");
     reportBlockedStandby(2, SECONDS.toMillis(20));
     assertOnly(Kind.MACHINES_BLOCKED, "On nodes 2 and 3");
-    parked = new ParkedWorkCause("c1", "timer", "Expire", false, 2, "no handler for hamlet");
-    List.of(1, 2, 3).forEach(id -> reportHealthyStandby(id, /* leads= */ true));
-    assertOnly(
-        Kind.WORK_PARKED, "2 timers (Expire) of type 'show' are parked. For example: no handler");
-    assertEquals(new Problem.Work("show", "c1", 2), status().problems().get(0).work());
-    assertThat(status().withoutApplicationData().toString())
-        .doesNotMatch("(?s).*(hamlet|no handler).*");
-    parked = null;
-    List.of(1, 2).forEach(id -> reportHealthyStandby(id, /* leads= */ id == 1));
-    messages =
-        new MessagesStatus(
-            /* pending= */ 4,
-            /* parked= */ 0,
-            /* oldestPendingMs= */ 9_000,
-            Map.of("stock", "not started"));
-    reportHealthyStandby(3, /* leads= */ true);
-    assertOnly(Kind.MESSAGES_WAITING, "messages of type 'show' wait for type 'stock': not started");
+    reportHealthyStandby(2, /* leads= */ false);
     reportMachineReplicas(3, List.of());
     assertOnly(Kind.MACHINES_NOT_STARTED, "Node 3 has replicas of machine type 'show'");
+  }
+
+  /** Lets node 1 report these parked timers as the leader of the type's only partition. */
+  private void reportParkedTimers(String type, int count, ParkedWorkEntry... oldest) {
+    var state =
+        new MachinesStatus(
+            type,
+            /* machines= */ 7,
+            /* inMemory= */ 5,
+            /* timers= */ count,
+            /* parked= */ count,
+            List.of(oldest),
+            /* commands= */ 0,
+            /* failedCommands= */ 0,
+            /* snapshots= */ 0,
+            /* divergences= */ 0,
+            /* unavailable= */ 0,
+            /* problems= */ Map.of());
+    reportMachineReplicas(
+        1,
+        List.of(
+            new MachineReplicaReport(
+                SHOWS, /* leads= */ true, /* loaded= */ true, /* silentMs= */ 0, state)));
+  }
+
+  private void startMachineType(String type) {
+    apply(new MetadataRecord.TopicCreated("__machines." + type, SHOWS.topicId(), Map.of()));
+    apply(new MetadataRecord.PartitionChanged(SHOWS, image.partition(ORDERS)));
+    List.of(1, 2, 3).forEach(id -> reportHealthyStandby(id, /* leads= */ id == 1));
+  }
+
+  @Test
+  void the_parked_timers_of_a_type_are_one_problem_with_their_count_and_an_example() {
+    startMachineType("show");
+    var expire =
+        new ParkedWorkEntry(
+            "hamlet", "deadline", "Expire", 4, "no handler at Show.run(Show.java:7)");
+    var remind = new ParkedWorkEntry("lear", "reminder", "Remind", 1, "a bug");
+
+    reportParkedTimers("show", 3, expire, remind);
+    assertOnly(
+        Kind.WORK_PARKED,
+        "3 timers of type 'show' are parked. For example, timer 'deadline' (Expire) of state machine 'hamlet' failed: no handler");
+    assertThat(status().problems().get(0).text()).doesNotContain("Show.java");
+    assertThat(status().withoutApplicationData().toString())
+        .doesNotMatch("(?s).*(hamlet|deadline|no handler).*");
+
+    reportParkedTimers("show", 1);
+    assertOnly(Kind.WORK_PARKED, "1 timer of type 'show' is parked.");
+  }
+
+  @Test
+  void a_failing_scheduled_job_does_not_hide_an_overdue_job() {
+    String jobs = "tidemark.jobs";
+    startMachineType(jobs);
+    var failing = new ParkedWorkEntry("export", "run", "FailedRun", 4, "export failed");
+    var overdue = new ParkedWorkEntry("invoices", "overdue", "OverdueRun", 1, "invoices hangs");
+
+    reportParkedTimers(jobs, 2, failing);
+    assertOnly(Kind.WORK_PARKED, "2 scheduled jobs are failing. For example: export failed");
+    reportParkedTimers(jobs, 1, overdue);
+    assertOnly(Kind.JOB_OVERDUE, "1 scheduled job is overdue. Reason: invoices hangs");
+
+    reportParkedTimers(jobs, 3, failing, overdue);
+    assertThat(status().problems())
+        .extracting(problem -> problem.kind() + ": " + problem.text())
+        .contains(
+            "WORK_PARKED: At least 1 scheduled job is failing. For example: export failed",
+            "JOB_OVERDUE: At least 1 scheduled job is overdue. For example: invoices hangs");
   }
 
   @Test
