@@ -71,6 +71,9 @@ final class EventReader<E> {
     return JournalQueries.get(system)
         .<E>eventsBySlices(entityType, 0, 1023, stored.value().orElse(Offset.noOffset()))
         .mapAsync(1, envelope -> handler.apply(envelope).thenApply(done -> envelope.offset()))
+        // A failure would drop the offsets that wait to be saved, so log it and complete instead.
+        .log(name)
+        .recoverWithRetries(1, Throwable.class, Source::empty)
         .groupedWithin(100, Duration.ofMillis(500))
         .mapAsync(1, offsets -> saveLast(offsets, revision.incrementAndGet()));
   }

@@ -116,6 +116,32 @@ class ReadModelsTest {
     }
   }
 
+  @Test
+  void a_reader_whose_handler_keeps_failing_does_not_repeat_the_events_before_the_failure()
+      throws Exception {
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.singleNode()
+            .withSettings(settingsOfTheGuide() + APPLICATION_SETTINGS)
+            .start()) {
+      Notebook.of(kit.node(1), "Account|0", "", "")
+          .write(new Deposited(1), new Deposited(2), new Deposited(3));
+      AtomicInteger failures = new AtomicInteger();
+
+      new EventReader<Deposited>(
+              kit.node(1),
+              "notifications",
+              "Account",
+              envelope ->
+                  envelope.sequenceNr() == 3 && failures.incrementAndGet() <= 2
+                      ? CompletableFuture.failedFuture(new IOException("the mail server is down"))
+                      : notifyCustomer(envelope))
+          .start();
+
+      await("the last notification", () -> notified.contains("Account|0,3,3"));
+      assertThat(notified).containsExactly("Account|0,1,1", "Account|0,2,2", "Account|0,3,3");
+    }
+  }
+
   private static String settingsOfTheGuide() throws IOException {
     Matcher block =
         Pattern.compile("```hocon\\R(.*?)```", Pattern.DOTALL)
