@@ -162,14 +162,15 @@ public final class MachineTestKit {
   }
 
   /**
-   * Waits for the commands that were sent with {@link #tell}, runs the timers that are due, and
-   * then checks the rules. This takes only milliseconds of virtual time.
+   * Waits for the commands that were sent with {@link #tell}, runs the timers that are then due,
+   * and checks the rules. This takes only milliseconds of virtual time, so timers that these timers
+   * start may need {@link #advance}.
    *
-   * @throws AssertionError if a rule is violated, a timer fails and is parked (set aside for a
-   *     later retry), or timers without a delay start further timers without end
+   * @throws AssertionError if a rule is violated, or a timer fails and is parked (set aside for a
+   *     later retry)
    */
   public void settle() {
-    ensureStarted().runUntilIdle();
+    advance(Duration.ZERO);
     checkRules();
   }
 

@@ -64,10 +64,11 @@ class SeveralMachinesTest {
   }
 
   @Test
-  void settle_runs_pending_commands_in_almost_no_virtual_time_and_checks_the_rules() {
+  void
+      settle_runs_pending_commands_and_due_timers_in_almost_no_virtual_time_and_checks_the_rules() {
     Instant start = kit.now();
     kit.tell(ACCOUNT, "ada", new Add(-5));
-    kit.tell(ACCOUNT, "ben", new Add(5));
+    kit.tell(ACCOUNT, "ben", new AddSoon(5));
 
     kit.settle();
 

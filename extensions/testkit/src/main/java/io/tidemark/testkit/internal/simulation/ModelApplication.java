@@ -102,7 +102,7 @@ public final class ModelApplication {
     Map<String, SampleReader<?>> readers = new LinkedHashMap<>();
     machinesByType.forEach((name, machines) -> readers.put(name, startRecording(machines.checks)));
     scenario.run();
-    runUntilIdle();
+    advance(Duration.ZERO);
     SampleFile.verifyAndExtend(file, readers);
   }
 
@@ -223,7 +223,7 @@ public final class ModelApplication {
    * Runs the simulation until only a clock jump can cause more work. It throws if the runtime has
    * parked a timer, that is, set it aside after a failure.
    */
-  public void runUntilIdle() {
+  private void runUntilIdle() {
     leaders().forEach(ModelNode::tickNow);
     time.runUntil("the state machines are idle", this::isIdle);
     if (anyLeaderStatusMatches(it -> it.parked() > 0)) {
