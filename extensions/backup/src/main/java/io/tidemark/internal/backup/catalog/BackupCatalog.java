@@ -149,10 +149,10 @@ public record BackupCatalog(ObjectStore store, Function<byte[], MetadataRecord> 
     }
     try {
       return BackupManifest.decode(bytes, decoder);
-    } catch (NewerFormatException
-        | OlderBackupFormatException
-        | UnsupportedFeatureLevelException e) {
+    } catch (NewerFormatException | UnsupportedFeatureLevelException e) {
       throw e;
+    } catch (OlderBackupFormatException e) {
+      throw e.withLocation(store.urlOf(name));
     } catch (RuntimeException e) {
       // Anybody can compute a checksum, so a manifest with a correct one may still be malformed.
       throw ObjectStoreException.damaged(

@@ -12,4 +12,12 @@ final class OlderBackupFormatException extends IllegalArgumentException {
         "the backup has %s, from a build before the first release, so this version of Tidemark cannot read it. Restore it with the build that wrote it"
             .formatted(difference));
   }
+
+  /** Adds which backup it is, because a store can also hold readable backups of other clusters. */
+  IllegalArgumentException withLocation(String url) {
+    return new IllegalArgumentException(
+        "%s: %s. To use the backups of other clusters in this store, move this cluster's folder out of the store"
+            .formatted(url, getMessage()),
+        this);
+  }
 }

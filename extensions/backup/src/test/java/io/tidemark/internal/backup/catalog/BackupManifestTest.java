@@ -33,6 +33,7 @@ class BackupManifestTest {
   @CsvSource({
     "1, 0, format version 1",
     "4, 0, format version 4",
+    "8, 0, format version 8",
     "4, 4, an older kind of checksum"
   })
   void a_backup_from_an_older_build_is_rejected_but_not_reported_as_damaged(
