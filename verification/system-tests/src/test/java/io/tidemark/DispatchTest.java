@@ -285,10 +285,6 @@ class DispatchTest {
               "StandbyLeader gets the others",
               "OpenSession ReportVersion"),
           new Exemption(
-              "StateShard SessionRequest",
-              "refused: Standby and StandbyLeader handle the others before",
-              "QueryPeer ReportVersion RunQueries WatchQuery"),
-          new Exemption(
               "StandbyLeader CoordinatorEffect",
               "refused: its state machine does not cause them",
               "SendRequest DeleteBefore Warn"),

@@ -244,7 +244,6 @@ class SourcesTest {
             "TopicException",
             "FailureFormatter",
             // It groups the exceptions of applications, and expects no particular wording.
-            "FailureSignature",
             // It shortens stack traces for display.
             "NodeProcessOutput"),
         SOURCES.stream()
