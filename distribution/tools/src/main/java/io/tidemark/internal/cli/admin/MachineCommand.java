@@ -129,7 +129,7 @@ public final class MachineCommand implements Callable<Integer> {
     }
     EscapingPrinter.err()
         .printf(
-            "Listed %s of type '%s'%n",
+            "Listed %s of type '%s'. The list has at most 1,000, and 'tidemark status' counts all.%n",
             QuantityFormatter.count(timers.size(), "parked timer"), type);
   }
 
@@ -146,6 +146,11 @@ public final class MachineCommand implements Callable<Integer> {
     }
     for (JsonNode timer : machine.get("parked")) {
       EscapingPrinter.out().println("  " + formatTimer(timer));
+    }
+    if (machine.get("mayHaveMoreParked").asBoolean()) {
+      EscapingPrinter.out()
+          .println(
+              "The partition has more parked timers than its leader lists. If some are this state machine's, this command shows them after their next attempt.");
     }
   }
 

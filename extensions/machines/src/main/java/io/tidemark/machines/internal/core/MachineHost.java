@@ -79,7 +79,7 @@ public final class MachineHost<S> implements ReplicatedState {
     this.logic = logic;
     this.context = context;
     this.store = parts.store;
-    this.inspector = new MachineInspector<>(context, logic, store);
+    this.inspector = new MachineInspector<>(parts);
   }
 
   @Override
@@ -243,7 +243,7 @@ public final class MachineHost<S> implements ReplicatedState {
         }
         return;
       } else if (isInspection) {
-        inspector.inspect(machine, respond);
+        inspector.inspect(machine, requireExecutor().scheduler.parked, respond);
         return;
       }
       reply = runQueryHandler(machine, request.message());

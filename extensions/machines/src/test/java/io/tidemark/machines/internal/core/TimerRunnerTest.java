@@ -14,10 +14,13 @@ import io.tidemark.machines.Effects;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineReply;
+import io.tidemark.machines.internal.core.model.MachineView;
+import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.machines.internal.core.state.Leaders;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 /** Runs timers through the whole runtime of a partition's leader. */
@@ -94,6 +97,19 @@ class TimerRunnerTest {
     assertEquals(1, leader.state("kept"));
     assertEquals(0, leader.state("discarded"));
     assertEquals(0, leader.status().timers());
+  }
+
+  @Test
+  void an_inspected_state_machine_shows_its_parked_timer_even_if_the_list_of_the_leader_is_full() {
+    parkTimersOf(IntStream.range(0, 1_200).mapToObj(it -> "m" + it).toArray(String[]::new));
+
+    MachineView first = MachineView.decode(leader.read(MachineView.request("m1150")).value());
+    leaders.advanceMillis(10_000);
+    MachineView later = MachineView.decode(leader.read(MachineView.request("m1150")).value());
+
+    assertThat(first.parked()).isEmpty();
+    assertTrue(first.mayHaveMoreParked());
+    assertThat(later.parked()).map(ParkedWorkEntry::key).containsExactly(KEY);
   }
 
   @Test

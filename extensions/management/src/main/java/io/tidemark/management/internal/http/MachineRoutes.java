@@ -7,9 +7,7 @@ import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.machines.internal.core.lists.ListPage;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineView;
-import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
 import io.tidemark.recipes.Locks;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
@@ -23,26 +21,18 @@ import java.util.stream.IntStream;
 final class MachineRoutes {
   private static final int IDS_PER_PAGE = 50;
 
-  /** A state machine's current state, with those of its timers that are parked. */
-  record Inspection(String stateType, String state, List<ParkedWorkEntry> parked) {}
-
   private MachineRoutes() {}
 
   /** Returns a state machine's current state and its parked timers. */
   static CompletionStage<?> inspect(ApiRequest request) {
     MachineTypeClient client = MachineTypeClient.authorize(request, Operation.READ);
     String id = request.nameParameter("id");
-    int partition = client.partitionOf(id);
     return client
-        .read("Reading state machine '%s'".formatted(id), partition, MachineView.request(id))
-        .thenApply(MachineView::decode)
-        .thenCombine(
-            client.readParkedTimers(partition),
-            (view, timers) ->
-                new Inspection(
-                    view.stateType(),
-                    view.state(),
-                    timers.stream().filter(timer -> timer.id().equals(id)).toList()));
+        .read(
+            "Reading state machine '%s'".formatted(id),
+            client.partitionOf(id),
+            MachineView.request(id))
+        .thenApply(MachineView::decode);
   }
 
   /**

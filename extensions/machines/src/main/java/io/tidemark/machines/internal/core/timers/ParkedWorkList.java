@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * to inspect (M19). It also logs rate-limited warnings.
  *
  * <p>To bound memory, at most 1,000 timers are listed. Other timers are still retried, and are
- * listed when they fail again after room has become free.
+ * listed when they fail again after room has become free, or after an operator has inspected their
+ * state machine.
  */
 public final class ParkedWorkList {
 
@@ -29,6 +30,7 @@ public final class ParkedWorkList {
   private final ReplicatedStateContext context;
   private final Map<Long, ParkedWorkEntry> byOffset = new LinkedHashMap<>();
   private String lastReason = "";
+  private String inspectedMachineId = "";
   private long nextWarningNanos = Long.MIN_VALUE;
 
   ParkedWorkList(ReplicatedStateContext context) {
@@ -50,8 +52,11 @@ public final class ParkedWorkList {
     ParkedWorkEntry previous = byOffset.get(indexEntry.offset());
     long attempts = 1 + (previous == null ? indexEntry.failures() : previous.attempts());
     ParkedWorkEntry entry = newEntry(timer, attempts, lastReason);
-    if (previous != null || byOffset.size() < MAX_LISTED) {
+    if (previous != null || byOffset.size() < MAX_LISTED || entry.id().equals(inspectedMachineId)) {
       byOffset.put(indexEntry.offset(), entry);
+    }
+    if (byOffset.size() > MAX_LISTED) {
+      byOffset.remove(byOffset.keySet().iterator().next());
     }
     if (attempts == 1 && context.nowNanos() >= nextWarningNanos) {
       nextWarningNanos = context.nowNanos() + WARNING_INTERVAL_NANOS;
@@ -73,6 +78,19 @@ public final class ParkedWorkList {
     Map<String, ParkedWorkEntry> byCommand = new LinkedHashMap<>();
     byOffset.values().forEach(entry -> byCommand.putIfAbsent(entry.command(), entry));
     return byCommand.values().stream().limit(MAX_EXAMPLES).toList();
+  }
+
+  /**
+   * Returns a state machine's listed timers for an operator. From now on, that state machine's
+   * failures are listed even if the list is full, so that the operator can learn their keys.
+   */
+  public List<ParkedWorkEntry> inspect(String machineId) {
+    inspectedMachineId = machineId;
+    return byOffset.values().stream().filter(entry -> entry.id().equals(machineId)).toList();
+  }
+
+  public int size() {
+    return byOffset.size();
   }
 
   public List<ParkedWorkEntry> entries() {

@@ -11,12 +11,17 @@ const MAX_JSON_INDENT = 20;
 const JSON_TOKEN = /"(?:\\.|[^"\\])*"?|\[]|{}|[[\]{},:]/g;
 
 /** Builds the view of a state machine's current state, and of its parked timers if it has any. */
-export function machineDetails(type, {stateType, state, parked}) {
+export function machineDetails(type, {stateType, state, parked, mayHaveMoreParked}) {
   return element(
     'div.machine',
     element('h3', 'State'),
     element('pre', `${stateType} ${indentJson(state)}`.trim()),
     parked.length > 0 && [element('h3', 'Parked timers'), parkedTimerTable(type, parked)],
+    mayHaveMoreParked &&
+      element(
+        'p.muted',
+        "The partition has more parked timers than its leader lists. If some are this state machine's, they appear here after their next attempt.",
+      ),
   );
 }
 
