@@ -193,6 +193,16 @@ class ErasureDeadlineTest {
   }
 
   @Test
+  void an_overwritten_value_is_erased() {
+    given(0);
+    partition.write("bob=private", "bob=public");
+
+    hours(7 * 24);
+
+    assertThat(partition.values(1)).doesNotContain("private");
+  }
+
+  @Test
   void a_session_tombstone_causes_no_rewrite() {
     given(0);
     partition.write(tombstone(SESSION));
