@@ -1,6 +1,7 @@
 package io.tidemark.machines;
 
 import akka.NotUsed;
+import akka.actor.typed.ActorSystem;
 import akka.japi.Pair;
 import akka.pattern.Patterns;
 import akka.stream.ActorAttributes;
@@ -9,7 +10,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.protocol.OperationKind;
-import io.tidemark.machines.internal.StartedMachineType;
+import io.tidemark.machines.internal.RuntimeRequestSender;
 import io.tidemark.machines.internal.core.lists.ListPage;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -28,7 +29,13 @@ import java.util.function.IntUnaryOperator;
  * condition. Each partition indexes only its own state machines, so this client reads all
  * partitions page by page and merges them into one sorted stream.
  */
-record MachineListReader(StartedMachineType type, String listName, String prefix, String afterId) {
+record MachineListReader(
+    ActorSystem<?> system,
+    String typeName,
+    RuntimeRequestSender sender,
+    String listName,
+    String prefix,
+    String afterId) {
   /**
    * The approximate number of IDs that one reader buffers, which is divided among the partitions.
    */
@@ -105,9 +112,9 @@ record MachineListReader(StartedMachineType type, String listName, String prefix
    */
   private CompletionStage<ListPage> fetchPage(
       IntUnaryOperator route, String lastId, int pageSize, long startNanos) {
-    return type.sender()
+    return sender
         .send(
-            "Reading the list '%s' of type '%s'".formatted(listName, type.logic().name()),
+            "Reading the list '%s' of type '%s'".formatted(listName, typeName),
             OperationKind.READ,
             new ListPage.Request(listName, prefix, lastId, pageSize).toMachineCall(),
             route)
@@ -117,12 +124,9 @@ record MachineListReader(StartedMachineType type, String listName, String prefix
               boolean isBuilding =
                   FailureCauses.unwrap(failure) instanceof MachineException rejected
                       && rejected.error() == ErrorCode.COORDINATOR_LOAD_IN_PROGRESS;
-              if (isBuilding
-                  && System.nanoTime() - startNanos < type.sender().timeout().toNanos()) {
+              if (isBuilding && System.nanoTime() - startNanos < sender.timeout().toNanos()) {
                 return Patterns.after(
-                    RETRY_DELAY,
-                    type.system(),
-                    () -> fetchPage(route, lastId, pageSize, startNanos));
+                    RETRY_DELAY, system, () -> fetchPage(route, lastId, pageSize, startNanos));
               }
               return CompletableFuture.failedFuture(failure);
             });

@@ -11,7 +11,6 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.machines.internal.MachineTypeLogic;
 import io.tidemark.machines.internal.RuntimeRequestSender;
-import io.tidemark.machines.internal.StartedMachineType;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineRecords;
 import java.nio.ByteBuffer;
@@ -29,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the type of the state
  */
 public final class MachineSet<E, S> {
-  private final StartedMachineType type;
+  private final ActorSystem<?> system;
+  private final RuntimeRequestSender listSender;
   private final MachineTypeLogic<?> logic;
   private final MachineRequestSender sender;
   private final Duration timeout;
@@ -40,11 +40,8 @@ public final class MachineSet<E, S> {
       SessionClient client,
       @Nullable TopicDeclaration declaredTopic,
       Duration timeout) {
-    this.type =
-        new StartedMachineType(
-            system,
-            logic,
-            new RuntimeRequestSender(client::submit, timeout, MachineException::new));
+    this.system = system;
+    this.listSender = new RuntimeRequestSender(client::submit, timeout, MachineException::new);
     this.logic = logic;
     this.sender = new MachineRequestSender(logic, client, declaredTopic);
     this.timeout = timeout;
@@ -98,7 +95,12 @@ public final class MachineSet<E, S> {
               .formatted(logic.name(), name, new TreeSet<>(logic.lists().keySet())));
     }
     return new MachineListReader(
-            type, name, validIdOrEmpty("prefix", prefix), validIdOrEmpty("machine ID", afterId))
+            system,
+            logic.name(),
+            listSender,
+            name,
+            validIdOrEmpty("prefix", prefix),
+            validIdOrEmpty("machine ID", afterId))
         .source();
   }
 
