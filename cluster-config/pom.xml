@@ -10,7 +10,7 @@
   </parent>
   <artifactId>tidemark-cluster-config</artifactId>
   <name>Tidemark node</name>
-  <description>Runs a Tidemark node inside an application: the extension, its configuration and the sharding of replicas</description>
+  <description>Runs a Tidemark node inside an application: the extension, its configuration and the sharding of actors by partition</description>
 
   <properties>
     <module.name>io.tidemark.cluster</module.name>
@@ -20,6 +20,10 @@
   </properties>
 
   <dependencies>
+    <dependency>
+      <groupId>com.typesafe.akka</groupId>
+      <artifactId>akka-cluster-sharding-typed_${scala.binary}</artifactId>
+    </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-replication-actors</artifactId>

@@ -31,10 +31,6 @@
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-actor-typed_${scala.binary}</artifactId>
     </dependency>
-    <dependency>
-      <groupId>com.typesafe.akka</groupId>
-      <artifactId>akka-cluster-sharding-typed_${scala.binary}</artifactId>
-    </dependency>
   </dependencies>
 
   <build>

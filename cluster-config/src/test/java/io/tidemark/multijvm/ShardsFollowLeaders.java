@@ -13,7 +13,7 @@ import akka.cluster.sharding.ShardRegion.GetClusterShardingStats;
 import akka.cluster.sharding.typed.ShardingEnvelope;
 import akka.pattern.Patterns;
 import io.tidemark.cluster.internal.FreePorts;
-import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.jvm.JavaCommand;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -198,7 +198,7 @@ class ShardsFollowLeaders {
             (address, region) -> {
               assertThat(region.getStats().values()).allMatch(actors -> actors.equals(1));
               shards.put(
-                  addresses.indexOf(BrokerShardAllocationStrategy.hostPort(address)) + 1,
+                  addresses.indexOf(NodeAddresses.hostPort(address)) + 1,
                   new TreeSet<>(region.getStats().keySet()));
             });
     return shards;

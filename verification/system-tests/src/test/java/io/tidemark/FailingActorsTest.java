@@ -41,7 +41,6 @@ import scala.jdk.javaapi.CollectionConverters;
 @Tag("long")
 class FailingActorsTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(60);
-  private static final String REGION = "sharding/tidemark-replica";
 
   private static volatile ReplicatedMap<String> map;
 
@@ -71,9 +70,8 @@ class FailingActorsTest {
         "tidemark/controller",
         "tidemark/controller/log",
         "tidemark/controller/\\$.*",
-        REGION + "/[^/]+",
-        REGION + "/[^/]+/[^/]+",
-        REGION + "/.*/log");
+        "tidemark/broker/[0-9a-f-]+",
+        "tidemark/broker/[0-9a-f-]+/log");
   }
 
   static List<String> vital() {
@@ -92,8 +90,7 @@ class FailingActorsTest {
         "tidemark.log-snapshot-store",
         "tidemark.entities.journal",
         "tidemark.entities.snapshot-store",
-        "tidemark-failover",
-        REGION);
+        "tidemark-failover");
   }
 
   @Test

@@ -19,14 +19,6 @@ public final class HostSettingsCheck {
   /** The cluster role of the members that run a Tidemark node. */
   public static final String ROLE = "tidemark";
 
-  /**
-   * A second role of the same members, which is reserved for the replicas' shard type. Akka shares
-   * one Distributed Data replicator among the shard types of a role, and the replicas' replicator
-   * is not durable. An application's shard type with the same role would therefore lose its
-   * remembered entities when the whole cluster stops.
-   */
-  public static final String REPLICA_ROLE = "tidemark-internal";
-
   /** The cluster role of the members that have fast failover. */
   public static final String FAILOVER_ROLE = "tidemark-failover";
 
@@ -67,16 +59,7 @@ public final class HostSettingsCheck {
           "A Tidemark node must be a member of an Akka cluster, but the provider is %s. Set akka.actor.provider = cluster"
               .formatted(config.getString("akka.actor.provider")));
     }
-    requireEntries(
-        config,
-        ROLES_PATH,
-        List.of(ROLE, REPLICA_ROLE),
-        "Tidemark's replicas run only on members with Tidemark's roles");
-    if (config.getString("akka.cluster.sharding.role").equals(REPLICA_ROLE)) {
-      throw new IllegalArgumentException(
-          "akka.cluster.sharding.role is %s, which is reserved for Tidemark's replicas and cannot remember entities durably. To run your entities on the same members, use the role %s"
-              .formatted(REPLICA_ROLE, ROLE));
-    }
+    requireEntry(config, ROLES_PATH, ROLE, "it marks the members that run a node");
     if (config.getStringList(ROLES_PATH).contains(FAILOVER_ROLE)) {
       // Fast failover checks its other settings itself, but only if Akka loads it.
       requireEntry(
@@ -114,35 +97,20 @@ public final class HostSettingsCheck {
    * @throws IllegalArgumentException with the line or the JVM option that restores the entry
    */
   public static void requireEntry(Config config, String path, String entry, String reason) {
-    requireEntries(config, path, List.of(entry), reason);
-  }
-
-  private static void requireEntries(
-      Config config, String path, List<String> required, String reason) {
     List<String> entries = config.getStringList(path);
-    List<String> missing = required.stream().filter(it -> !entries.contains(it)).toList();
-    if (missing.isEmpty()) {
+    if (entries.contains(entry)) {
       return;
-    }
-    List<String> options = new ArrayList<>();
-    List<String> assignments = new ArrayList<>();
-    for (String entry : missing) {
-      options.add("-D%s.%s=%s".formatted(path, entries.size() + options.size(), entry));
-      assignments.add(path + " += " + entry);
     }
     ConfigValue value = config.getValue(path);
     // Numbered system properties form an object, and override every line of application.conf.
-    String remedy;
-    if (value.valueType() == ConfigValueType.OBJECT) {
-      remedy = "Add this to the JVM's options: " + String.join(" ", options);
-    } else {
-      remedy =
-          "Add this line after your own list (%s): %s"
-              .formatted(value.origin().description(), String.join(", ", assignments));
-    }
+    String remedy =
+        value.valueType() == ConfigValueType.OBJECT
+            ? "Add this to the JVM's options: -D%s.%s=%s".formatted(path, entries.size(), entry)
+            : "Add this line after your own list (%s): %s += %s"
+                .formatted(value.origin().description(), path, entry);
     throw new IllegalArgumentException(
         "%s is %s, but must contain %s, because %s. %s"
-            .formatted(path, entries, String.join(" and ", missing), reason, remedy));
+            .formatted(path, entries, entry, reason, remedy));
   }
 
   /**
@@ -184,7 +152,7 @@ public final class HostSettingsCheck {
     if (config.getString("akka.cluster.downing-provider-class").isEmpty()) {
       warnings.add(
           "akka.cluster.downing-provider-class is empty. While a dead member stays in the Akka"
-              + " cluster, restarted nodes cannot start their replicas. Down dead members yourself,"
+              + " cluster, restarted nodes cannot join it. Down dead members yourself,"
               + " or enable the split brain resolver");
     }
     long neededRestarts = restartsWhileAPeerIsDown(config);

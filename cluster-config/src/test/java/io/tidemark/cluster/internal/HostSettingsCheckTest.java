@@ -47,9 +47,8 @@ class HostSettingsCheckTest {
 
   @ParameterizedTest
   @CsvSource({
-    "akka.cluster.roles.0 = backend, -Dakka.cluster.roles.1=tidemark -Dakka.cluster.roles.2=tidemark-internal",
-    "akka.cluster.sharding.role = tidemark-internal, use the role tidemark",
-    "'akka.cluster.roles = [tidemark, tidemark-internal, tidemark-failover]', akka.library-extensions +=",
+    "akka.cluster.roles.0 = backend, -Dakka.cluster.roles.1=tidemark",
+    "'akka.cluster.roles = [tidemark, tidemark-failover]', akka.library-extensions +=",
     "akka.actor.serialization-bindings.\"java.lang.Record\" = mine, Bind an interface"
   })
   void an_application_setting_that_breaks_the_node_is_rejected_with_advice_on_how_to_fix_it(

@@ -125,8 +125,7 @@ final class StalledReplicaReporter {
   private static String describe(ReplicaWait wait) {
     return switch (wait.stage()) {
       case REGISTRATION -> "the controller to accept this node's registration";
-      case START ->
-          "Cluster Sharding to start the replica, which needs this node to be up in the Akka cluster, and the oldest node to be reachable";
+      case START -> "the broker to start the replica";
       case LOG_RECOVERY -> "the recovery of the log from this node's disk";
       case METADATA -> "the partition's metadata from this node's broker";
       case LEADER_ELECTION -> "the controller to elect a leader";

@@ -513,7 +513,7 @@ class BrokerCoreTest {
     assertThat(warnings)
         .singleElement()
         .asString()
-        .contains("Waiting for Cluster Sharding to start the replica")
+        .contains("Waiting for the broker to start the replica")
         .endsWith("partition 1 of topic 'orders' (led by broker 3).");
   }
 }

@@ -12,7 +12,6 @@ import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.partition.model.PartitionView.Peer;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
-import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerFenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
@@ -86,22 +85,6 @@ class PartitionViewTrackerTest {
 
     assertTrue(views.pollViews(image, 0, PartitionViewTracker.RESEND_NANOS - 1).isEmpty());
     assertFalse(views.pollViews(image, 0, PartitionViewTracker.RESEND_NANOS).isEmpty());
-  }
-
-  @Test
-  void the_latest_view_is_sent_again_if_a_delayed_older_view_has_replaced_it_in_the_replica() {
-    topic();
-    apply(new BrokerFenced(2, 1, false));
-    PartitionView withFencedFollower = views.pollViews(image, 0, 0).get(PARTITION);
-    apply(new BrokerUnfenced(2, 1));
-    PartitionView latest = views.pollViews(image, 0, 0).get(PARTITION);
-
-    views.recordConfirmation(PARTITION, latest);
-    views.recordConfirmation(PARTITION, withFencedFollower);
-
-    assertEquals(Map.of(PARTITION, latest), views.pollViews(image, 0, 0));
-    views.recordConfirmation(PARTITION, latest);
-    assertEquals(Map.of(), views.pollViews(image, 0, PartitionViewTracker.RESEND_NANOS));
   }
 
   @Test

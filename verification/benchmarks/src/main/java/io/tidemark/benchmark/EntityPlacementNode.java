@@ -17,8 +17,8 @@ import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
 import io.tidemark.cluster.internal.sharding.PartitionNodes;
 import io.tidemark.entities.JournalSharding;
 import io.tidemark.internal.entityjournal.JournalTopic;
@@ -97,7 +97,7 @@ public final class EntityPlacementNode {
                   """)));
   private final Tidemark tidemark = Tidemark.get(system);
   private final Node node = Node.of(system);
-  private final String address = BrokerShardAllocationStrategy.hostPort(system.address());
+  private final String address = NodeAddresses.hostPort(system.address());
   private final Histogram latencyMicros = new ConcurrentHistogram(TIMEOUT.toNanos() / 500, 2);
   private final LongAdder eventsOnLeader = new LongAdder();
 

@@ -194,7 +194,7 @@ class EmbeddedNodeTest {
   void
       startup_fails_and_suggests_the_missing_setting_if_the_application_overrides_the_cluster_roles() {
     String settings = singleNode() + "akka.cluster.roles = [backend]\n";
-    String line = "akka.cluster.roles += tidemark, akka.cluster.roles += tidemark-internal";
+    String line = "akka.cluster.roles += tidemark";
 
     assertThatThrownBy(() -> start(settings)).hasMessageEndingWith(line);
     Tidemark.checkSettings(config(settings + line));
@@ -340,7 +340,7 @@ class EmbeddedNodeTest {
     int older = ports.get(1);
     String oldestWithTheReplicasRole =
         """
-        akka.cluster.roles = [tidemark-internal]
+        akka.cluster.roles = []
         akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
         """;
     var crashing = start(member(older, older) + own + oldestWithTheReplicasRole);

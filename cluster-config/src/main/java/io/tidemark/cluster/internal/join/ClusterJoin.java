@@ -58,8 +58,7 @@ public final class ClusterJoin {
 
   /**
    * Describes what keeps this node from being a recognized member, in words that complete the
-   * sentence "The node waits for". Returns nothing if the node is a recognized member, or if the
-   * application has yet to join a cluster, which another readiness condition reports.
+   * sentence "The node waits for". Returns nothing if the node is a recognized member.
    */
   public Optional<String> waitReason() {
     MetadataImage image = metadata.image();
@@ -76,7 +75,8 @@ public final class ClusterJoin {
         akkaCluster.isTerminated()
             || !akkaCluster.selfMember().status().equals(MemberStatus.removed());
     if (!hasJoined && restartNode == null) {
-      return Optional.empty();
+      return Optional.of(
+          "the Akka cluster to let it join. Join through seed nodes, Cluster Bootstrap or Tidemark.joinCluster");
     }
     List<String> members =
         image.brokers().values().stream()

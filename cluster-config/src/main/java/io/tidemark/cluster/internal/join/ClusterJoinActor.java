@@ -16,10 +16,10 @@ import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.internal.HostSettingsCheck;
+import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.Effect;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.Status;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.View;
-import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -88,7 +88,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
     this.setup =
         new ClusterJoinCore.Setup(
             cluster.selfUniqueAddress().longUid(),
-            BrokerShardAllocationStrategy.hostPort(cluster.selfAddress()),
+            NodeAddresses.hostPort(cluster.selfAddress()),
             downingTime.toNanos(),
             cluster.getSelfRoles().contains(HostSettingsCheck.FAILOVER_ROLE));
     this.core = new ClusterJoinCore(setup);

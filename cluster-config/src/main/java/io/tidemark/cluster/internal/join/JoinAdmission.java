@@ -11,7 +11,7 @@ import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.cluster.UniqueAddress;
 import akka.pattern.Patterns;
-import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.wire.ArteryControlStream;
 import java.time.Duration;
@@ -168,7 +168,7 @@ final class JoinAdmission {
           && !address.equals(joining)
           && !address.equals(cluster.selfAddress())
           && ArteryControlStream.isReachableMember(Adapter.toTyped(system), address)) {
-        members.add(BrokerShardAllocationStrategy.hostPort(address));
+        members.add(NodeAddresses.hostPort(address));
       }
     }
     return members;

@@ -15,7 +15,7 @@ import akka.dispatch.ProducesMessageQueue;
 import akka.dispatch.UnboundedMailbox;
 import akka.pattern.Patterns;
 import com.typesafe.config.Config;
-import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
@@ -221,7 +221,7 @@ public final class JoinGuardMailbox
               () ->
                   StartupIdentity.read(
                       system.settings().config(),
-                      BrokerShardAllocationStrategy.hostPort(typed.address()),
+                      NodeAddresses.hostPort(typed.address()),
                       startsAfterJoin));
     }
   }

@@ -10,7 +10,7 @@ import akka.actor.typed.ExtensionId;
 import akka.cluster.MemberStatus;
 import akka.cluster.typed.Cluster;
 import akka.pattern.Patterns;
-import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.extension.ExtensionIds;
 import java.time.Duration;
@@ -67,7 +67,7 @@ public final class PeerContacts implements Extension {
       if (response instanceof ActorIdentity identity
           && identity
               .getActorRef()
-              .map(ref -> BrokerShardAllocationStrategy.hostPort(ref.path().address()))
+              .map(ref -> NodeAddresses.hostPort(ref.path().address()))
               .filter(address::equals)
               .isPresent()) {
         responded.complete(null);

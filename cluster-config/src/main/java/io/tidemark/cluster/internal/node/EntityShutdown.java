@@ -10,7 +10,7 @@ import akka.cluster.Cluster;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.pattern.Patterns;
-import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
+import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
@@ -208,7 +208,7 @@ final class EntityShutdown {
     List<String> allVoters = voters.get();
     long stayingVoters =
         stayingNodes.stream()
-            .map(it -> BrokerShardAllocationStrategy.hostPort(it.address()))
+            .map(it -> NodeAddresses.hostPort(it.address()))
             .filter(allVoters::contains)
             .count();
     if (2 * stayingVoters > allVoters.size()) {

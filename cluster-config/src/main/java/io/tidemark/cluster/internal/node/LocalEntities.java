@@ -16,7 +16,6 @@ import akka.cluster.sharding.ShardCoordinator$Internal$HandOff;
 import akka.cluster.sharding.ShardRegion;
 import akka.cluster.singleton.ClusterSingletonManager;
 import akka.stream.javadsl.Source;
-import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import io.tidemark.internal.dispatch.ForeignStages;
 import java.net.URLDecoder;
 import java.nio.charset.StandardCharsets;
@@ -46,9 +45,9 @@ record LocalEntities(ActorSystem<?> system) {
   private static final String HAND_OFF_STOPPER = "HandOffStopper";
 
   /**
-   * Stops all shard regions except that of Tidemark's replicas, and completes when their entities
-   * have stopped. A region itself keeps running for as long as it has buffered messages that no
-   * other node takes, so waiting for the regions would leave no time for the singletons.
+   * Stops all shard regions, and completes when their entities have stopped. A region itself keeps
+   * running for as long as it has buffered messages that no other node takes, so waiting for the
+   * regions would leave no time for the singletons.
    *
    * @param hasSuccessor whether a node keeps running, and so could receive the buffered messages
    */
@@ -85,10 +84,7 @@ record LocalEntities(ActorSystem<?> system) {
 
   private List<ActorRef> regions() {
     ClusterSharding sharding = ClusterSharding.get(system);
-    return sharding.getShardTypeNames().stream()
-        .filter(type -> !type.equals(ReplicaSharding.KEY.name()))
-        .map(sharding::shardRegion)
-        .toList();
+    return sharding.getShardTypeNames().stream().map(sharding::shardRegion).toList();
   }
 
   private CompletionStage<Done> whenShardsHaveStopped(List<ActorRef> regions) {

@@ -6,7 +6,6 @@ import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.event.Logging;
 import akka.event.slf4j.Slf4jLogger;
-import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import io.tidemark.internal.text.EscapedException;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.text.LogThrottle;
@@ -117,8 +116,7 @@ public final class NodeLogger extends Slf4jLogger {
     if (message.contains(" Cluster not in use ") || message.startsWith("Flush timeout, ")) {
       return true;
     }
-    return (message.startsWith("Coordinated shutdown phase [cluster-exiting] timed out")
-            || message.startsWith(ReplicaSharding.KEY.name() + ": Graceful shutdown"))
+    return message.startsWith("Coordinated shutdown phase [cluster-exiting] timed out")
         && othersAreLeaving();
   }
 

@@ -5,9 +5,9 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import akka.cluster.MemberStatus;
 import akka.cluster.typed.Cluster;
+import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.cluster.internal.join.PeerContacts;
-import io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
@@ -89,7 +89,7 @@ final class PeerContactCheck {
     if (!hasJoined()) {
       peers.addAll(contacts.requiredToJoin());
     }
-    peers.removeIf(BrokerShardAllocationStrategy.hostPort(system.address())::equals);
+    peers.removeIf(NodeAddresses.hostPort(system.address())::equals);
     return peers;
   }
 

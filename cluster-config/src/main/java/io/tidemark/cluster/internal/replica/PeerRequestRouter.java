@@ -2,6 +2,7 @@ package io.tidemark.cluster.internal.replica;
 
 import akka.actor.Address;
 import akka.actor.typed.ActorRef;
+import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -91,8 +92,7 @@ public record PeerRequestRouter(
       return false;
     }
     RegisteredBroker follower = image.brokers().get(fetcher.replicaId());
-    return follower != null
-        && !follower.address().equals(BrokerShardAllocationStrategy.hostPort(sender));
+    return follower != null && !follower.address().equals(NodeAddresses.hostPort(sender));
   }
 
   private <A extends ReplicaResponse> void rejectWithoutReplica(

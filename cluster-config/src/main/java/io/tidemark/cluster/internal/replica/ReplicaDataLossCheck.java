@@ -31,7 +31,7 @@ public final class ReplicaDataLossCheck {
           "The log of the controller quorum is missing in %s. It had the votes of this node. Restore exactly this log, no older copy. Or delete everything in the directory: then the node copies its data from the other nodes"
               .formatted(storage.directory().path()));
     }
-    List<PartitionId> lost = ReplicaSharding.parsePartitions(brokerId, missing);
+    List<PartitionId> lost = ReplicaFiles.parsePartitions(brokerId, missing);
     if (!lost.isEmpty()) {
       LOG.warn(
           "{} logs in {} were removed or are incomplete after a disk error. They are copied again"

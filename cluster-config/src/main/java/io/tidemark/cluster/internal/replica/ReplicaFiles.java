@@ -15,11 +15,14 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.BiConsumer;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 
 /**
  * Performs the broker actor's file operations on replica logs: repairing damaged ranges, reading
@@ -150,7 +153,7 @@ public final class ReplicaFiles implements LogFileOperations {
           String reason =
               "%s in %s at position %s"
                   .formatted(damage.description(), damage.file(), damage.position());
-          ReplicaSharding.parsePartitions(brokerId, List.of(persistenceId))
+          parsePartitions(brokerId, List.of(persistenceId))
               .forEach(partition -> listener.accept(partition, reason));
         });
   }
@@ -164,9 +167,24 @@ public final class ReplicaFiles implements LogFileOperations {
   @Override
   public List<PartitionId> quarantinedPartitions() {
     try {
-      return ReplicaSharding.parsePartitions(brokerId, storage.quarantinedLogs());
+      return parsePartitions(brokerId, storage.quarantinedLogs());
     } catch (IOException e) {
       throw new UncheckedIOException("cannot read " + storage.directory().path(), e);
     }
+  }
+
+  /**
+   * Returns the partitions of the persistence IDs that name this broker's replicas, leaving out the
+   * metadata log.
+   */
+  public static List<PartitionId> parsePartitions(int brokerId, List<String> persistenceIds) {
+    Pattern idPattern =
+        Pattern.compile("([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})-([0-9]{1,9})@" + brokerId);
+    return persistenceIds.stream()
+        .map(idPattern::matcher)
+        .filter(Matcher::matches)
+        .map(id -> new PartitionId(UUID.fromString(id.group(1)), Integer.parseInt(id.group(2))))
+        .filter(partition -> !partition.equals(PartitionId.METADATA))
+        .toList();
   }
 }

@@ -9,6 +9,7 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.FishingOutcomes;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
+import akka.actor.typed.javadsl.Behaviors;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
@@ -99,7 +100,12 @@ class BrokerActorTest {
             BrokerActor.create(
                 new BrokerActor.Setup(
                     registration,
-                    (partition, message) -> toReplicas.add(message),
+                    (partition, parent) ->
+                        Behaviors.receiveMessage(
+                            message -> {
+                              toReplicas.add(message);
+                              return Behaviors.same();
+                            }),
                     new LocalReplicas(),
                     List.of(),
                     EMPTY,

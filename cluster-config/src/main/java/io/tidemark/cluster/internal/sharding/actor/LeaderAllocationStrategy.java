@@ -1,6 +1,6 @@
 package io.tidemark.cluster.internal.sharding.actor;
 
-import static io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy.hostPort;
+import static io.tidemark.cluster.internal.NodeAddresses.hostPort;
 import static scala.jdk.javaapi.CollectionConverters.asJava;
 import static scala.jdk.javaapi.CollectionConverters.asScala;
 

@@ -1,6 +1,6 @@
 package io.tidemark.cluster.internal.sharding.actor;
 
-import static io.tidemark.cluster.internal.replica.BrokerShardAllocationStrategy.hostPort;
+import static io.tidemark.cluster.internal.NodeAddresses.hostPort;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;

@@ -1,6 +1,6 @@
 package io.tidemark.internal.cli.quorum;
 
-import io.tidemark.cluster.internal.replica.ReplicaSharding;
+import io.tidemark.cluster.internal.replica.ReplicaFiles;
 import io.tidemark.internal.controller.recovery.ForcedQuorumRecovery;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogState;
@@ -113,7 +113,7 @@ final class QuorumRecoverCommand implements Callable<Integer> {
         "Partitions without a replica here, which stay offline if their nodes are lost", elsewhere);
     printNames(
         "Logs of unknown topics, which stay on the disk",
-        ReplicaSharding.parsePartitions(brokerId, persistenceIds).stream()
+        ReplicaFiles.parsePartitions(brokerId, persistenceIds).stream()
             .filter(it -> !image.topicsById().containsKey(it.topicId()) && !image.isDeleted(it))
             .map(image::nameOf)
             .toList());

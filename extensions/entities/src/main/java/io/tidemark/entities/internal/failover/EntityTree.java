@@ -6,7 +6,6 @@ import akka.actor.RootActorPath;
 import akka.cluster.sharding.ClusterShardingGuardian;
 import akka.cluster.sharding.Shard;
 import akka.cluster.singleton.ClusterSingletonManager;
-import io.tidemark.cluster.internal.replica.ReplicaSharding;
 
 /**
  * Determines from an actor's ancestors whether it is a sharded entity, a cluster singleton or a
@@ -30,12 +29,12 @@ final class EntityTree {
   }
 
   /**
-   * Returns whether the actor is a shard or singleton manager whose children need the lease.
-   * Tidemark's replicas and the shard coordinators are exempt, because they must always run.
+   * Returns whether the actor is a shard or singleton manager whose children need the lease. The
+   * shard coordinators are exempt, because they must always run.
    */
   static boolean isEntityParent(ActorRefWithCell parent) {
     if (hasActorClass(parent, Shard.class)) {
-      return !parent.path().parent().name().equals(ReplicaSharding.KEY.name());
+      return true;
     }
     return hasActorClass(parent, ClusterSingletonManager.class)
         && !hasActorClass(parent.getParent(), ClusterShardingGuardian.class);

@@ -4,7 +4,6 @@ import akka.actor.Deploy;
 import akka.actor.Deployer;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.internal.HostSettingsCheck;
-import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import io.tidemark.internal.settings.SettingsCheck;
 import io.tidemark.internal.settings.SettingsReader;
 import java.time.Duration;
@@ -151,8 +150,7 @@ final class FailoverSettingsCheck implements SettingsCheck {
               "The actors at %s have a mailbox that does not check the lease, so they can run on two nodes at once. See \"Custom dispatchers and mailboxes\" in docs/how-to/failover.md"
                   .formatted(path));
         }
-      } else if (path.matches("/sharding/[^/]+Coordinator(/.*)?")
-          && !pathElements.get(1).startsWith(ReplicaSharding.KEY.name())) {
+      } else if (path.matches("/sharding/[^/]+Coordinator(/.*)?")) {
         List<String> coordinator =
             List.of("sharding", pathElements.get(1), "singleton", "coordinator");
         if (!lookUpDeployment(deployer, coordinator).mailbox().equals(COORDINATOR_MAILBOX)) {
@@ -175,10 +173,7 @@ final class FailoverSettingsCheck implements SettingsCheck {
     if (path.get(0).startsWith("singletonManager")) {
       return path.subList(0, 2);
     }
-    boolean alwaysRuns =
-        path.get(1).startsWith(ReplicaSharding.KEY.name())
-            || path.get(1).endsWith("Coordinator")
-            || path.get(3).equals("coordinator");
+    boolean alwaysRuns = path.get(1).endsWith("Coordinator") || path.get(3).equals("coordinator");
     return path.get(0).equals("sharding") && !alwaysRuns ? path.subList(0, 4) : List.of();
   }
 

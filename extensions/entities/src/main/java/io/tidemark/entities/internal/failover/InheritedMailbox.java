@@ -18,7 +18,6 @@ import akka.dispatch.SingleConsumerOnlyUnboundedMailbox;
 import akka.dispatch.UnboundedDequeBasedMailbox;
 import akka.dispatch.UnboundedMailbox;
 import com.typesafe.config.Config;
-import io.tidemark.cluster.internal.replica.ReplicaSharding;
 import scala.Option;
 
 /**
@@ -136,13 +135,11 @@ public abstract class InheritedMailbox
   /**
    * Returns whether the actor must learn of a member's removal only after the removal margin. A
    * shard coordinator gets here if the application's deployment settings hide Tidemark's
-   * coordinator mailbox. The replicas' coordinator is exempt, because a replica can run only on the
-   * node that has its files.
+   * coordinator mailbox.
    */
   private static boolean needsRemovalMargin(ActorRef actor) {
-    return (hasActorClass(actor, ClusterSingletonManager.class)
-            || hasActorClass(actor, ShardCoordinator.class))
-        && !actor.path().elements().toList().contains(ReplicaSharding.KEY.name() + "Coordinator");
+    return hasActorClass(actor, ClusterSingletonManager.class)
+        || hasActorClass(actor, ShardCoordinator.class);
   }
 
   private boolean isShardingReplicator(ActorRef actor) {
