@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
@@ -555,21 +554,6 @@ class PartitionLogTest {
     }
   }
 
-  /** The log itself waits only a second for its snapshot, which a busy disk can exceed. */
-  private static void awaitSnapshotBeforeTermination(ActorTestKit kit) {
-    var snapshots = LocalStorage.get(kit.system()).snapshots();
-    CoordinatedShutdown.get(kit.system())
-        .addTask(
-            CoordinatedShutdown.PhaseBeforeClusterShutdown(),
-            "await-snapshot",
-            () -> {
-              Awaitility.await()
-                  .atMost(Duration.ofMinutes(1))
-                  .until(() -> !snapshots.list("topic-0@1").isEmpty());
-              return CompletableFuture.completedFuture(Done.done());
-            });
-  }
-
   @Test
   void a_graceful_shutdown_takes_a_snapshot_so_that_the_next_start_replays_nothing()
       throws IOException {
@@ -583,7 +567,6 @@ class PartitionLogTest {
                     log.persist(
                         new BatchesAppended(records(1_000).at(state.endOffset()).inEpoch(0), 0));
               }
-              awaitSnapshotBeforeTermination(kit);
               CoordinatedShutdown.get(kit.system())
                   .runAll(CoordinatedShutdown.unknownReason())
                   .toCompletableFuture()
