@@ -365,6 +365,8 @@ class ArchitectureTest {
         .filter(it -> !isBelow(it, "internal.backup.archive"))
         // Like the module cluster-config, this package connects the cores to a node.
         .filter(it -> !isBelow(it, "cluster.internal.hosting"))
+        // The client of state machines and the journal. OTHER_CORES covers its core.
+        .filter(it -> !isBelow(it, "client.internal"))
         .filter(it -> location.matcher(it.getSource().orElseThrow().getUri().toString()).find());
   }
 

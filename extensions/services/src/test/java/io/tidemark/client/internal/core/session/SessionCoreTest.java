@@ -1,6 +1,5 @@
 package io.tidemark.client.internal.core.session;
 
-import static io.tidemark.client.ClientFixtures.ONLY_ON_BROKER_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -8,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.OperationKind;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest.OpenSession;
 import io.tidemark.internal.protocol.replica.SessionRequest.RunCommands;
@@ -26,6 +26,15 @@ import org.junit.jupiter.api.Test;
 /** What a caller is told when its call cannot work. The simulator checks order and retries. */
 class SessionCoreTest implements SessionCore.Port, SessionOperation.Callback {
   private static final long SECOND = 1_000_000_000;
+  private static final PartitionState ONLY_ON_BROKER_1 =
+      new PartitionState(
+          List.of(1),
+          /* isr= */ List.of(1),
+          /* elr= */ List.of(),
+          /* leader= */ 1,
+          0,
+          0,
+          /* recovering= */ false);
 
   private final SessionCore core =
       new SessionCore(new SessionCore.Setup("counters", -1, 1, 60 * SECOND), this);
