@@ -24,6 +24,7 @@
     <module>persistence</module>
     <module>replication-actors</module>
     <module>cluster-config</module>
+    <module>extensions/failover</module>
     <module>extensions/services</module>
     <module>extensions/backup</module>
     <module>extensions/machines</module>
@@ -178,6 +179,11 @@
       <dependency>
         <groupId>io.tidemark</groupId>
         <artifactId>tidemark-entities</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>io.tidemark</groupId>
+        <artifactId>tidemark-failover</artifactId>
         <version>${project.version}</version>
       </dependency>
       <dependency>

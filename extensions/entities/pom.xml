@@ -11,7 +11,7 @@
   </parent>
   <artifactId>tidemark-entities</artifactId>
   <name>Tidemark entities</name>
-  <description>Akka Persistence on Tidemark's replicated log, and fast failover for sharded entities and cluster singletons</description>
+  <description>Akka Persistence on Tidemark's replicated log</description>
 
   <properties>
     <module.name>io.tidemark.entities</module.name>
@@ -26,6 +26,11 @@
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-services</artifactId>
+    </dependency>
+    <dependency>
+      <!-- For the entities' dispatcher. Fast failover itself starts only with its include. -->
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-failover</artifactId>
     </dependency>
   </dependencies>
 

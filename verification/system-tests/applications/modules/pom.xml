@@ -34,6 +34,11 @@
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-failover</artifactId>
+      <version>0.1.0-SNAPSHOT</version>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
       <artifactId>tidemark-kafka-protocol</artifactId>
       <version>0.1.0-SNAPSHOT</version>
     </dependency>

@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * A live, thread-safe view of the entity failovers that a node has observed since it started, for
  * metrics and dashboards. It stays empty unless the application has enabled fast failover with
- * {@code entity-failover.conf}.
+ * {@code tidemark-failover.conf}.
  */
 @ApiMayChange
 public final class Failovers {

@@ -34,6 +34,10 @@ import java.util.function.UnaryOperator;
  * although its partition fails over much sooner. It is Cluster Sharding that keeps each actor
  * unique, exactly as for any other entity.
  *
+ * <p>Something must therefore remove dead members. Initializing a type throws an {@code
+ * IllegalArgumentException} unless the application has set {@code
+ * akka.cluster.downing-provider-class} or includes {@code tidemark-failover.conf}.
+ *
  * <p>Initialize each type once on every node, during startup. A type without a role gets the role
  * {@code tidemark}. Members without the type's role only forward messages, and need no Tidemark
  * node. A type belongs to one topic: initializing it again has no effect, and throws an {@code

@@ -34,7 +34,7 @@ class ConfigurationDocTest {
 
   private static final String CLIENT = "### tidemark-client.conf";
 
-  private static final String ENTITIES = "### entity-failover.conf";
+  private static final String FAILOVER = "### tidemark-failover.conf";
 
   private static final Pattern ROW = Pattern.compile("\\| `([^`]+)` \\| `([^`]*)` \\|.*");
 
@@ -99,12 +99,12 @@ class ConfigurationDocTest {
     assertSame(logging, documented(LOGGING, STANDALONE));
     assertSame(standalone, documented(STANDALONE, CLIENT));
     assertSame(
-        defined(resource("cluster-config", "tidemark-client.conf")), documented(CLIENT, ENTITIES));
+        defined(resource("cluster-config", "tidemark-client.conf")), documented(CLIENT, FAILOVER));
   }
 
   @Test
-  void every_setting_for_entities_is_described_with_its_value() throws IOException {
-    assertSame(defined(resource("entities", "entity-failover.conf")), documented(ENTITIES, null));
+  void every_setting_for_fast_failover_is_described_with_its_value() throws IOException {
+    assertSame(defined(resource("failover", "tidemark-failover.conf")), documented(FAILOVER, null));
   }
 
   @Test

@@ -122,7 +122,7 @@ class DocSnippetsTest {
 
   /** That module is not on this class path. The tutorial's own test loads its files. */
   private static String withoutEntities(String settings) {
-    return settings.replaceAll("include .*(tidemark-journal|entity-failover)\\.conf.*", "");
+    return settings.replaceAll("include .*(tidemark-journal|tidemark-failover)\\.conf.*", "");
   }
 
   private static String withoutIndentation(String text) {

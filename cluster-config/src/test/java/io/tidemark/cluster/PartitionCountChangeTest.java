@@ -150,6 +150,7 @@ class PartitionCountChangeTest {
     String settings =
         """
         include classpath("tidemark-logging.conf")
+        akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
         akka.actor.provider = cluster
         akka.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
         akka.cluster.roles = [worker]

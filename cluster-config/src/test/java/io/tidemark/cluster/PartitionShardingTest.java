@@ -70,6 +70,7 @@ class PartitionShardingTest {
                   """
                   include classpath("tidemark-node.conf")
                   include classpath("tidemark-logging.conf")
+                  akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
                   akka.remote.artery.canonical { hostname = "127.0.0.1", port = %s }
                   akka.cluster.roles += %s
                   # Akka's durable store for remembered entities needs options for the JVM.

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -16,9 +15,6 @@ import org.junit.jupiter.api.Test;
  * reliable would hide a fault that only users see, so it belongs in {@code tidemark-node.conf}.
  */
 class StandaloneSettingsTest {
-  private static final String STABLE_AFTER = "akka.cluster.split-brain-resolver.stable-after";
-  private static final String DOWN_ALL = "akka.cluster.split-brain-resolver.down-all-when-unstable";
-
   /** Every application decides these for itself. */
   private static final List<String> CHOICES =
       List.of("tidemark.auto-start", "akka.remote.artery.canonical.hostname");
@@ -33,7 +29,6 @@ class StandaloneSettingsTest {
       List.of(
           "akka.cluster.gossip-interval",
           "akka.cluster.leader-actions-interval",
-          STABLE_AFTER,
           "akka.coordinated-shutdown.phases.cluster-exiting.timeout",
           "akka.coordinated-shutdown.phases.cluster-sharding-shutdown-region.timeout");
 
@@ -54,9 +49,7 @@ class StandaloneSettingsTest {
 
     assertThat(differences)
         .containsExactlyInAnyOrderElementsOf(
-            Stream.of(CHOICES, TUNING, SHORTENED_WAITS, List.of(DOWN_ALL))
-                .flatMap(List::stream)
-                .toList());
+            Stream.of(CHOICES, TUNING, SHORTENED_WAITS).flatMap(List::stream).toList());
   }
 
   @Test
@@ -64,14 +57,5 @@ class StandaloneSettingsTest {
     assertThat(SHORTENED_WAITS)
         .allSatisfy(
             path -> assertThat(standalone.getDuration(path)).isLessThan(akka.getDuration(path)));
-  }
-
-  @Test
-  void standalone_nodes_tolerate_an_unstable_network_for_as_long_as_embedded_nodes() {
-    // By default, Akka adds three quarters of stable-after.
-    Duration embedded = akka.getDuration(STABLE_AFTER).multipliedBy(7).dividedBy(4);
-
-    assertThat(standalone.getDuration(STABLE_AFTER).plus(standalone.getDuration(DOWN_ALL)))
-        .isEqualTo(embedded);
   }
 }

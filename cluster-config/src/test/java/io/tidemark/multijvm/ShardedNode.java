@@ -46,6 +46,7 @@ final class ShardedNode {
         """
         include classpath("tidemark-node.conf")
         include classpath("tidemark-logging.conf")
+        akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
         """;
     ActorSystem<Void> system =
         ActorSystem.create(

@@ -63,7 +63,7 @@ class ArchitectureTest {
           "client.internal.core",
           "cluster.internal.sharding",
           "machines.internal.core",
-          "entities.internal.lease",
+          "failover.internal.lease",
           "management.internal.status");
 
   /** The classes through which records and logs meet the disk; each with its reason. */

@@ -51,7 +51,7 @@ class FailingActorsTest {
               id ->
                   """
                   include required(classpath("tidemark-journal.conf"))
-                  include required(classpath("entity-failover.conf"))
+                  include required(classpath("tidemark-failover.conf"))
                   """)
           .onStart((id, system) -> useAllModules(system));
 

@@ -154,12 +154,12 @@ class SourcesTest {
             // Classic actors, which FatalFailureMonitor watches.
             "internal.supervision.FatalFailureMonitor",
             "entities.internal.journal.RecoveryPermitsMailbox",
-            "entities.internal.failover.FastFailover",
+            "failover.internal.FastFailover",
             "internal.log.actor.LogRecoveryPermits",
             "management.internal.monitor.NodeReportServer",
-            "entities.internal.failover.LateNodeStarter",
+            "failover.internal.LateNodeStarter",
             // The downing provider's actor restarts, as it does under Akka's own supervision.
-            "entities.internal.failover.DowningProviderSwitch"),
+            "failover.internal.DowningProviderSwitch"),
         namesOf(inNodes(spawns + "(?![^;(]*ActorFailurePolicy\\.\\w+\\s*\\.supervise)")));
     assertEquals(
         Set.of("internal.supervision.FatalFailureMonitor"),
@@ -193,7 +193,7 @@ class SourcesTest {
         Set.of(
             "internal.text.EscapingLogger",
             // It escapes its own lines, and uses Akka's asynchronous logging.
-            "entities.internal.failover.FailoverActor"),
+            "failover.internal.FailoverActor"),
         namesOf(
             inNodes(
                 "(LoggerFactory|Logging|System)\\s*(\\.|::)getLogger|\\.printStackTrace\\(\\)"

@@ -23,8 +23,7 @@ public final class HostSettingsCheck {
   public static final String FAILOVER_ROLE = "tidemark-failover";
 
   /** The library extension that starts fast failover. */
-  public static final String FAILOVER_EXTENSION =
-      "io.tidemark.entities.internal.failover.FastFailover";
+  public static final String FAILOVER_EXTENSION = "io.tidemark.failover.internal.FastFailover";
 
   private static final String ROLES_PATH = "akka.cluster.roles";
   private static final String JOIN_GUARD_PATH =

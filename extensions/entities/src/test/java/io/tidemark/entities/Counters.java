@@ -38,7 +38,7 @@ import org.awaitility.core.ConditionFactory;
 public final class Counters {
   public static final String SETTINGS =
       """
-      include "entity-failover"
+      include "tidemark-failover"
       akka.actor.allow-java-serialization = on
       akka.actor.warn-about-java-serializer-usage = off
       """;

@@ -29,6 +29,7 @@ class FrozenClusterTest {
   private static final String SETTINGS =
       """
       include required(classpath("tidemark-journal.conf"))
+      akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
       tidemark.replication.flush = each-commit
       tidemark.groups.offsets-retention = 36500 d
       """;

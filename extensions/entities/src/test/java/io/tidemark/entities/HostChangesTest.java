@@ -30,7 +30,7 @@ class HostChangesTest {
       strings = {
         "tidemark-node.conf",
         "tidemark-journal.conf",
-        "entity-failover.conf",
+        "tidemark-failover.conf",
         "tidemark-tls.conf",
         "tidemark-logging.conf"
       })

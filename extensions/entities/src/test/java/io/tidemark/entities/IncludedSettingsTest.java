@@ -21,8 +21,8 @@ import akka.persistence.Persistence;
 import akka.persistence.journal.WriteEventAdapter;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.entities.internal.failover.EntityMailbox;
-import io.tidemark.entities.internal.failover.ReplicatorMessageQueue;
+import io.tidemark.failover.internal.EntityMailbox;
+import io.tidemark.failover.internal.ReplicatorMessageQueue;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.List;
@@ -41,7 +41,7 @@ class IncludedSettingsTest {
       """
       include required(classpath("tidemark-node.conf"))
       include required(classpath("tidemark-journal.conf"))
-      include required(classpath("entity-failover.conf"))
+      include required(classpath("tidemark-failover.conf"))
       """;
 
   /** Makes each write as slow as one during a fail-over. */

@@ -64,7 +64,7 @@ class MixedRecoveryTest {
       system.systemActorOf(
           this,
           persistenceId().id(),
-          Props.empty().withDispatcherFromConfig("tidemark.entities.dispatcher"));
+          Props.empty().withDispatcherFromConfig("tidemark.entity-dispatcher"));
       return result(recovered);
     }
 

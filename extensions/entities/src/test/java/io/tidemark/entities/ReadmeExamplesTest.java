@@ -47,10 +47,12 @@ class ReadmeExamplesTest {
   static void startNode(@TempDir Path dir) throws IOException {
     String journalInclude = "include required(classpath(\"tidemark-journal.conf\"))";
     assertTrue(ProjectTree.read("README.md").contains(journalInclude));
+    String resolver =
+        "akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider";
     String settings =
         blocks("hocon")
             .get(0)
-            .replaceFirst("\\R", "\n" + journalInclude + "\n")
+            .replaceFirst("\\R", "\n" + journalInclude + "\n" + resolver + "\n")
             .replace("25520", "" + FreePorts.find(1).get(0))
             .replace("data/node-1", "\"" + dir.resolve("node-1") + "\"");
     Config config = ConfigFactory.parseString(settings).withFallback(ConfigFactory.load());

@@ -98,6 +98,8 @@ class RestoredApplicationTest {
     TidemarkTestKit site =
         TidemarkTestKit.singleNode()
             .withSettings("include required(classpath(\"tidemark-journal.conf\"))")
+            .withSettings(
+                "akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider")
             .withSettings("tidemark.backup.url = \"%s\"".formatted(store.toUri()));
     try (TidemarkTestKit old = site.start()) {
       await(deposit(old.node(1), 100));

@@ -27,7 +27,7 @@ class RollingFailoverTest {
       include required(classpath("tidemark-journal.conf"))
       """;
   private static final String FAILOVER =
-      TIDEMARK + "include required(classpath(\"entity-failover.conf\"))\n";
+      TIDEMARK + "include required(classpath(\"tidemark-failover.conf\"))\n";
   private static final Duration STABLE_AFTER = Duration.ofSeconds(7);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -27,6 +27,7 @@ public final class SharedNode implements BeforeAllCallback {
   static final String SETTINGS =
       """
       include required(classpath("tidemark-journal.conf"))
+      akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
       akka.persistence.publish-plugin-commands = on
       akka.test.single-expect-default = 60s
       akka.actor.serializers.persistence-tck-test = "akka.persistence.TestSerializer"

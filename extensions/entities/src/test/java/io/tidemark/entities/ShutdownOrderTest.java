@@ -74,6 +74,7 @@ class ShutdownOrderTest {
    */
   private static final String DEAD_NODE_STAYS_A_MEMBER =
       """
+      akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
       akka.cluster.split-brain-resolver { stable-after = 10 minutes, down-all-when-unstable = off }
       akka.coordinated-shutdown.phases {
         before-cluster-shutdown.timeout = 20 s

@@ -21,7 +21,7 @@ import akka.cluster.typed.Cluster;
 import akka.stream.Materializer;
 import io.tidemark.cluster.Failover;
 import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.entities.internal.failover.EntityLeaseGate;
+import io.tidemark.failover.internal.EntityLeaseGate;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.List;

@@ -9,7 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.ActorRef;
 import akka.actor.typed.ActorSystem;
-import io.tidemark.entities.internal.failover.EntityLeaseGate;
+import io.tidemark.failover.internal.EntityLeaseGate;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.Serializable;
 import java.time.Duration;

@@ -12,6 +12,8 @@ import scala.concurrent.{Await, Promise}
 import scala.util.Using
 
 class PartitionShardingTest {
+  private val resolver =
+    "akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider"
   private implicit val timeout: Timeout = Timeout(1.minute)
 
   /** Replies with its name and with the ID of its shard. */
@@ -23,7 +25,7 @@ class PartitionShardingTest {
 
   @Tag("long")
   @Test def actors_of_partitions_start_by_themselves_and_entities_run_in_their_keys_shards(): Unit =
-    Using.resource(TidemarkTestKit.singleNode().start()) { nodes =>
+    Using.resource(TidemarkTestKit.singleNode().withSettings(resolver).start()) { nodes =>
       nodes.createTopic("orders", 2)
       val system = nodes.node(1)
       val totals = EntityTypeKey[ActorRef[String]]("totals")

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The nodes do not read {@code application.conf}, so configure them with {@link
  * #withSettings(String)}. Each {@code with} method, and {@link #onStart}, returns a new test kit
- * that has not been started. A node that the split brain resolver has downed is restarted
- * automatically.
+ * that has not been started. The nodes have no downing provider, unless the settings select one. A
+ * node that has been downed is restarted automatically.
  *
  * <p>As in production, the nodes exchange records over Tidemark's own TCP connections and not
  * through Akka's remoting. A test that calls {@link #disconnect} or {@link #isolate} must create

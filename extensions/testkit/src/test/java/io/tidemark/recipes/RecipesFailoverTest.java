@@ -51,6 +51,7 @@ class RecipesFailoverTest {
           .withSettings(
               """
               akka.cluster.singleton { use-lease = "tidemark.lease", lease-retry-interval = 200 ms }
+              akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
               akka.cluster.split-brain-resolver.stable-after = 10 minutes
               akka.coordinated-shutdown.phases.cluster-exiting.timeout = 30 s
               tidemark.lease { heartbeat-timeout = 5 s, heartbeat-interval = 500 ms }

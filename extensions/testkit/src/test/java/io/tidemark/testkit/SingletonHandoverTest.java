@@ -31,6 +31,7 @@ class SingletonHandoverTest {
           .withNetworkFaults()
           .withSettings(
               """
+              akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
               akka.cluster.split-brain-resolver.stable-after = 10 minutes
               akka.coordinated-shutdown.phases.cluster-exiting.timeout = 30 s
               """);

@@ -89,6 +89,7 @@ public final class EntityPlacementNode {
                   include classpath("tidemark-node.conf")
                   include classpath("tidemark-logging.conf")
                   include classpath("tidemark-journal.conf")
+                  akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
                   akka.loglevel = ERROR
                   akka.remote.artery.canonical.hostname = "127.0.0.1"
                   # Each node must get its share of the shards from the start.

@@ -5,8 +5,8 @@ import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.CLUSTER_RECOVERS;
 import static io.tidemark.simulation.engine.ClusterInvariant.HEALTHY_NODES_STAY_UP;
 
-import io.tidemark.entities.internal.lease.ClusterMembershipView;
-import io.tidemark.entities.internal.lease.OtherMember;
+import io.tidemark.failover.internal.lease.ClusterMembershipView;
+import io.tidemark.failover.internal.lease.OtherMember;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;

@@ -3,9 +3,9 @@ package io.tidemark.simulation;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.cluster.internal.join.ClusterJoinCore;
-import io.tidemark.entities.internal.lease.ClusterMembershipView;
-import io.tidemark.entities.internal.lease.ClusterMembershipView.Observation;
-import io.tidemark.entities.internal.lease.OtherMember;
+import io.tidemark.failover.internal.lease.ClusterMembershipView;
+import io.tidemark.failover.internal.lease.ClusterMembershipView.Observation;
+import io.tidemark.failover.internal.lease.OtherMember;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;

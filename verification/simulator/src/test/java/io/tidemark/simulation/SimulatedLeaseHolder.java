@@ -4,12 +4,12 @@ import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.NO_TAKEOVER_DURING_LEASE;
 
 import io.tidemark.cluster.internal.join.ClusterJoinCore;
-import io.tidemark.entities.internal.lease.ClusterMembershipView;
-import io.tidemark.entities.internal.lease.EndedSessions;
-import io.tidemark.entities.internal.lease.FailoverCore;
-import io.tidemark.entities.internal.lease.FailoverEffect;
-import io.tidemark.entities.internal.lease.KeepMajorityFallback;
-import io.tidemark.entities.internal.lease.SessionLease;
+import io.tidemark.failover.internal.lease.ClusterMembershipView;
+import io.tidemark.failover.internal.lease.EndedSessions;
+import io.tidemark.failover.internal.lease.FailoverCore;
+import io.tidemark.failover.internal.lease.FailoverEffect;
+import io.tidemark.failover.internal.lease.KeepMajorityFallback;
+import io.tidemark.failover.internal.lease.SessionLease;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;

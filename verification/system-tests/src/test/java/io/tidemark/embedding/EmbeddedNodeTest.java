@@ -389,7 +389,7 @@ class EmbeddedNodeTest {
   @ParameterizedTest
   @CsvSource({"1, false", "3, false", "1, true", "3, true"})
   void a_healthy_start_and_stop_log_no_warning(int nodes, boolean fastFailover) {
-    String include = fastFailover ? "include \"entity-failover.conf\"\n" : "";
+    String include = fastFailover ? "include \"tidemark-failover.conf\"\n" : "";
     // Other tests share the CPUs. A warning about a follower that they slow down would be correct.
     String busyHost = "tidemark.replication.slow-follower-time-max = 60 s\n";
     var log = new ListAppender<ILoggingEvent>();

@@ -31,6 +31,7 @@ final class HostApplication {
     return """
         include required(classpath("tidemark-node.conf"))
         include required(classpath("tidemark-journal.conf"))
+        akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
         tidemark { broker.id = %s, controller.voters = %s, storage.directory = %s }
         tidemark.controller.single-node-bootstrap-delay = 0 s
         tidemark.entities.partitions = 2

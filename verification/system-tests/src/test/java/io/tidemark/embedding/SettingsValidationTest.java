@@ -122,7 +122,7 @@ class SettingsValidationTest {
     Config config =
         configWith(
             """
-        include required(classpath("entity-failover.conf"))
+        include required(classpath("tidemark-failover.conf"))
         akka.cluster.sharding.guardian-name = other
         """);
 

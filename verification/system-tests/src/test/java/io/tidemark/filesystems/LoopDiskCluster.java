@@ -24,6 +24,7 @@ final class LoopDiskCluster implements AutoCloseable {
   private static final String SETTINGS =
       """
       include required(classpath("tidemark-journal.conf"))
+      akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
       tidemark {
         replication.flush = %s
         storage.directory = "%s/data/node"

@@ -134,6 +134,7 @@ class RandomAdministrationTest {
             id ->
                 """
                 include required(classpath("tidemark-journal.conf"))
+                akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
                 tidemark { ports.client = %s, kafka.port = %s, memory = %s, backup.url = "%s" }
                 """
                     .formatted(ports.get(id - 1), ports.get(id + 2), SHARE, store.toUri()))

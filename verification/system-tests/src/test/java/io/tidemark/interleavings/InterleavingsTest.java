@@ -8,7 +8,7 @@ import io.tidemark.client.internal.consumer.FetchMemoryLimiterRaces;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiterRaces;
 import io.tidemark.client.internal.producer.SendQueueRaces;
 import io.tidemark.client.internal.session.SubmissionQueueRaces;
-import io.tidemark.entities.internal.failover.EntityLeaseGateRaces;
+import io.tidemark.failover.internal.EntityLeaseGateRaces;
 import io.tidemark.internal.channel.socket.SocketWriteQueueRaces;
 import io.tidemark.internal.coordinator.actor.StandbyInboxRaces;
 import io.tidemark.internal.dispatch.PerEntitySequencerRaces;

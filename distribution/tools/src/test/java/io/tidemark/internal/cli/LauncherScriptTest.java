@@ -30,7 +30,7 @@ class LauncherScriptTest {
   private static final String TOOLS_JAR = "distribution/tools/target/tidemark-tools-1.jar";
   private static final String NESTED_SOURCE = "deeply/nested/module/src/main/java/A.java";
   private static final String BUILD_BENCHMARKS =
-      "touch verification/benchmarks/target/{tidemark-benchmarks,lib/tidemark-entities}-1.jar;";
+      "touch verification/benchmarks/target/{tidemark-benchmarks,lib/tidemark-{entities,failover}}-1.jar;";
   private static final String BUILD_CHAOS =
       "mkdir -p verification/chaos/target; touch verification/chaos/target/tidemark-chaos-1.jar;";
 

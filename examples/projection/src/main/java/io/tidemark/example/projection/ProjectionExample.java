@@ -23,7 +23,7 @@ import org.h2.jdbcx.JdbcConnectionPool;
  */
 public final class ProjectionExample {
   /**
-   * Selects H2, and shortens failure detection for the demonstration. These timeouts are too short
+   * Selects H2 and a downing provider, and shortens failure detection for the demonstration. These timeouts are too short
    * for production.
    */
   static final String SETTINGS =
@@ -35,6 +35,7 @@ public final class ProjectionExample {
       }
       akka.cluster {
         failure-detector.acceptable-heartbeat-pause = 3 s
+        downing-provider-class = "akka.cluster.sbr.SplitBrainResolverProvider"
         split-brain-resolver.stable-after = 1 s
         sharded-daemon-process.keep-alive-interval = 1 s
         # If a node dies while sharding moves a projection away from it, the move waits this long.

@@ -38,7 +38,7 @@ public final class SettingNameValidator {
               "tidemark\\.(journal\\.(\"[^\"]*\"|[^.\"]+)|journal-plugin)\\.",
               List.of("tidemark.journal.quorum.", "akka.persistence.journal-plugin-fallback.")),
           new InheritingBlock(
-              "tidemark\\.(client-|control-|disk-|entities\\.journal-)?dispatcher\\.",
+              "tidemark\\.(client-|control-|disk-|entity-|entities\\.journal-)?dispatcher\\.",
               List.of("akka.actor.default-dispatcher.")),
           new InheritingBlock(
               "tidemark\\.entities\\.(journal|snapshot-store|state-store)\\.",
@@ -62,6 +62,8 @@ public final class SettingNameValidator {
           Map.entry("tidemark.kafka", "tidemark-kafka-protocol"),
           Map.entry("tidemark.management", "tidemark-management"),
           Map.entry("tidemark.entities", "tidemark-entities"),
+          Map.entry("tidemark.failover", "tidemark-failover"),
+          Map.entry("tidemark.entity-dispatcher", "tidemark-failover"),
           Map.entry("tidemark.lease", "tidemark-machines"),
           Map.entry("tidemark.skip-release-check", "tidemark-machines"),
           Map.entry("tidemark.controller", "tidemark-cluster-config"),

@@ -86,7 +86,7 @@ public final class EntityEventWorkload implements BudgetWorkload {
 
   @Override
   public String nodeSettings() {
-    return "include required(classpath(\"tidemark-journal.conf\"))\nakka.extensions += \"%s\""
+    return "include required(classpath(\"tidemark-journal.conf\"))\nakka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider\nakka.extensions += \"%s\""
         .formatted(OnNode.class.getName());
   }
 

@@ -120,7 +120,7 @@ public final class BenchCluster {
     second.nodes.withSettings(
         """
         include required(classpath("tidemark-journal.conf"))
-        include required(classpath("entity-failover.conf"))
+        include required(classpath("tidemark-failover.conf"))
         """);
     return run(second, progress, benchmark);
   }

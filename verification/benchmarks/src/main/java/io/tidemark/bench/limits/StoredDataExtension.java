@@ -20,7 +20,7 @@ import java.util.concurrent.CompletionStage;
 public final class StoredDataExtension extends AbstractExtensionId<Extension> {
   /** The settings that each node needs. */
   public static final String SETTINGS =
-      "include required(classpath(\"tidemark-journal.conf\"))\nakka.extensions += \"%s\""
+      "include required(classpath(\"tidemark-journal.conf\"))\nakka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider\nakka.extensions += \"%s\""
           .formatted(StoredDataExtension.class.getName());
 
   static final String ACTOR_NAME = "stored-data";

@@ -16,7 +16,7 @@ public final class TidemarkCounterApplication {
       """
       include required(classpath("tidemark-node.conf"))
       include required(classpath("tidemark-journal.conf"))
-      include required(classpath("entity-failover.conf"))
+      include required(classpath("tidemark-failover.conf"))
       akka.remote.artery.canonical { hostname = "127.0.0.1", port = %1$s }
       akka.cluster.seed-nodes = ["%2$s://shop@127.0.0.1:%1$s"]
       tidemark.broker.id = 1

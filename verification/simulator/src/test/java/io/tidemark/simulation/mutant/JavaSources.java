@@ -21,6 +21,7 @@ final class JavaSources {
           root("backup", "main"),
           root("machines", "main"),
           root("entities", "main"),
+          root("failover", "main"),
           root("client", "test"),
           root("replication-actors", "test"),
           root("services", "test"),

@@ -29,6 +29,7 @@ class WriteRateBrowserTest {
           .withSettings(
               """
               include required(classpath("tidemark-journal.conf"))
+              akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider
               akka.management.http { hostname = "127.0.0.1", port = %s }
               # The test kits on the class path have other versions.
               akka.fail-mixed-versions = off

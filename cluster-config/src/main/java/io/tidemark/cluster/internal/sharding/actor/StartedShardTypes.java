@@ -4,6 +4,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.cluster.sharding.ClusterSharding;
+import io.tidemark.cluster.internal.DowningCheck;
 import io.tidemark.cluster.internal.sharding.ShardIds;
 import io.tidemark.internal.extension.ExtensionIds;
 import java.util.HashMap;
@@ -30,6 +31,8 @@ final class StartedShardTypes implements Extension {
    */
   synchronized <E> ActorRef<E> start(
       String typeName, ShardedTopic topic, ShardIds shardIds, Supplier<ActorRef<E>> startRegion) {
+    DowningCheck.require(
+        topic.system().settings().config(), "The entity type '%s'".formatted(typeName));
     var declaration = new Declaration(topic, shardIds);
     if (declaration.equals(declarations.get(typeName))) {
       return startRegion.get();

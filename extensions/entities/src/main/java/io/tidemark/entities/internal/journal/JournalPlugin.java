@@ -14,7 +14,7 @@ import akka.persistence.JournalProtocol.ReplayMessages;
 import akka.persistence.JournalProtocol.WriteMessages;
 import akka.persistence.Persistence;
 import com.typesafe.config.Config;
-import io.tidemark.entities.internal.failover.CustomDispatchers;
+import io.tidemark.failover.internal.CustomDispatchers;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
 import io.tidemark.internal.entityjournal.EntityHeads;

@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.journal;
 
 import com.typesafe.config.Config;
+import io.tidemark.cluster.internal.DowningCheck;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.settings.ActorSettingsCheck;
 import io.tidemark.internal.settings.SettingsCheck;
@@ -12,10 +13,14 @@ import java.util.TreeMap;
 /**
  * Validates the settings of the replicated journal's plugins, and that the plugins of one journal
  * agree with each other. An application may copy a plugin to any path, so this class finds the
- * plugins by their classes.
+ * plugins by their classes. With {@code tidemark-journal.conf}, it also demands a downing provider
+ * or fast failover, which the application's sharded entities need.
  */
 final class JournalSettingsCheck implements SettingsCheck {
   private static final String PLUGIN_PACKAGE = "io.tidemark.entities.";
+
+  /** A setting that exists only if the application includes {@code tidemark-journal.conf}. */
+  private static final String INCLUDE_MARKER = "akka.actor.serializers.tidemark-journal-offset";
 
   @Override
   public void validate(Config config, ClassLoader classLoader) {
@@ -46,6 +51,9 @@ final class JournalSettingsCheck implements SettingsCheck {
                     "the ID of a journal plugin with the same journal-name as " + pluginId);
           }
         });
+    if (config.hasPath(INCLUDE_MARKER)) {
+      DowningCheck.require(config, "A node that includes tidemark-journal.conf");
+    }
   }
 
   static void requireSamePartitionCount(JournalTopic existing, JournalTopic other) {
