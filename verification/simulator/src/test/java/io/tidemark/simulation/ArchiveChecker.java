@@ -177,7 +177,6 @@ public final class ArchiveChecker implements Workload {
       boolean hasEnded =
           !batch.isTransactional()
               || checker.wasUnclean()
-              || checker.oracle().isAnyDeleted()
               || checker.oracle().committed().stream()
                   .anyMatch(
                       it ->

@@ -4,14 +4,12 @@ import static io.tidemark.simulation.SimulatedNetwork.CLIENT_ENDPOINT;
 import static io.tidemark.simulation.Simulation.MS;
 
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.engine.VirtualTimeScheduler;
 import io.tidemark.simulation.plan.PlannedFault.Kind;
 import io.tidemark.simulation.plan.SimulationFeature;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -71,7 +69,16 @@ final class FaultInjector {
         return faults.startFigure8Fault(salt);
       }
       case REASSIGN -> {
-        return reassign();
+        return new SimulatedOperator(sim, salt).reassign();
+      }
+      case ADMINISTER -> {
+        return new SimulatedOperator(sim, salt).administer();
+      }
+      case ABANDON_REASSIGNMENT -> {
+        return new SimulatedOperator(sim, salt).abandonReassignment();
+      }
+      case SHRINK_TO_DEAD_REPLICA -> {
+        return new SimulatedOperator(sim, salt).shrinkToDeadReplica();
       }
       case FAIL_SNAPSHOTS -> faults.voters().failSnapshots(10 * duration());
       case CHANGE_VOTERS -> {
@@ -223,27 +230,6 @@ final class FaultInjector {
         VirtualTimeScheduler.Kind.FAULT,
         "crash",
         () -> crash(leader, /* losesPower= */ false));
-    return true;
-  }
-
-  /** Moves a random partition to random brokers, or cancels its reassignment. */
-  private boolean reassign() {
-    List<PartitionId> ids = List.copyOf(sim.invariants.image().partitions().keySet());
-    if (ids.isEmpty()) {
-      return false;
-    }
-    List<Integer> replicas = null;
-    if (salt.happens(0.8)) {
-      List<SimulatedNode> all = new ArrayList<>(sim.nodes());
-      replicas = new ArrayList<>();
-      for (int i = 1 + salt.below(3); i > 0; i--) {
-        replicas.add(all.remove(salt.below(all.size())).id);
-      }
-    }
-    PartitionId moved = salt.oneOf(ids);
-    String topic = sim.invariants.image().topicsById().get(moved.topicId()).name();
-    sim.clients.sendToController(
-        new AlterPartitionReassignment(topic, moved.partition(), replicas), response -> {});
     return true;
   }
 

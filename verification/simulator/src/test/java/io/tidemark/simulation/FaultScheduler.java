@@ -53,6 +53,7 @@ public final class FaultScheduler {
   private RaftFigure8Fault figure8Fault;
   private long misdirectUntil;
   private long damageUntil;
+  private long continuesUntil;
 
   FaultScheduler(Simulation sim, SeededRandom random, Simulation.FaultFilter filter) {
     this.sim = sim;
@@ -76,6 +77,16 @@ public final class FaultScheduler {
 
   long healedAt() {
     return healedAt;
+  }
+
+  /** Extends the phase of faults, so that a fault with several steps is not cut short. */
+  void continueUntil(long nanos) {
+    continuesUntil = Math.max(continuesUntil, nanos);
+  }
+
+  /** Returns whether a fault with several steps is still under way. */
+  boolean isBusy() {
+    return sim.now < Math.max(continuesUntil, partitions.compaction.busyUntil);
   }
 
   public List<PlannedFault> plan() {

@@ -69,9 +69,10 @@ public final class InvariantChecker {
     return quorum.of(member.node).imageAt(member, highWatermark);
   }
 
-  /** Records in the run's hash that the node's process has stopped. */
+  /** Notes that the node's process has stopped. Its disk has not lost anything yet. */
   void recordProcessExit(SimulatedNode node) {
     sim.trace.mix(node.id);
+    partitions.values().forEach(partition -> partition.recordProcessExit(node));
   }
 
   /** Makes the survivor's metadata log the reference for all checks after a forced recovery. */
@@ -122,6 +123,7 @@ public final class InvariantChecker {
       PartitionState before = older.partition(entry.getKey());
       if (entry.getValue() != before) {
         checkUsesOnlyActiveNodes(before, entry.getValue());
+        partition(entry.getKey()).checkRemovedReplicas(before, entry.getValue());
         partition(entry.getKey()).checkStateChange(before, entry.getValue());
       }
     }

@@ -7,6 +7,7 @@ import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_IS_COMPLETE;
 import static io.tidemark.simulation.engine.ClusterInvariant.LOGS_MATCH;
 import static io.tidemark.simulation.engine.ClusterInvariant.PRODUCERS_ARE_IDEMPOTENT;
 
+import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.simulation.engine.ClusterInvariant;
 import io.tidemark.simulation.engine.InvariantViolation;
@@ -97,10 +98,6 @@ final class LogOracle {
     deletedTo = start;
   }
 
-  boolean isAnyDeleted() {
-    return deletedTo > 0;
-  }
-
   List<SimulatedBatch> committed() {
     return committed;
   }
@@ -135,8 +132,7 @@ final class LogOracle {
     }
     long identity = batch.producerId() << 16 | batch.producerEpoch();
     SimulatedBatch last = lastBatchByProducer.put(identity, batch);
-    if (last == null || last.end() <= deletedTo) {
-      // A replica that never had the deleted records knows nothing of their producers.
+    if (last == null) {
       return;
     }
     long expected = last.lastSequence() + 1;
@@ -145,6 +141,23 @@ final class LogOracle {
           PRODUCERS_ARE_IDEMPOTENT,
           "producer %s wrote sequence %s at offset %s, where %s is next"
               .formatted(batch.producerId(), batch.firstSequence(), batch.base(), expected));
+    }
+  }
+
+  /**
+   * Checks that a log knows each producer's last committed batch even if that batch was deleted,
+   * because it could not recognize a retry otherwise.
+   */
+  void checkKnowsDeletedBatches(LogState log, Object holder) {
+    for (SimulatedBatch last : lastBatchByProducer.values()) {
+      boolean isKnown =
+          log.producers().asMap().getOrDefault(last.producerId(), List.of()).stream()
+              .anyMatch(it -> it.baseOffset() >= last.base());
+      if (last.end() <= log.startOffset() && !isKnown) {
+        throw new InvariantViolation(
+            PRODUCERS_ARE_IDEMPOTENT,
+            "%s leads, but would append a retry of the deleted %s".formatted(holder, last));
+      }
     }
   }
 

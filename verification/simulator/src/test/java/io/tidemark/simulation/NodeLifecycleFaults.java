@@ -140,7 +140,7 @@ public final class NodeLifecycleFaults implements Workload {
     return true;
   }
 
-  private boolean drain(SimulatedNode node, SeededRandom salt) {
+  boolean drain(SimulatedNode node, SeededRandom salt) {
     drained = drained == null ? node : drained;
     sim.clients.sendToController(
         salt.happens(0.8)
@@ -258,11 +258,11 @@ public final class NodeLifecycleFaults implements Workload {
             && !survivor.hasUnreportedLoss()
             // A recovered cluster refuses to begin a restore: the operator takes empty directories.
             && (sim.restored == null || image.nextProducerId() > 0)
-            // The clients cannot do without their topics.
+            // The clients and checkers cannot do without their topics and partitions.
             && image
-                .topicsById()
+                .partitions()
                 .keySet()
-                .containsAll(sim.invariants.image().topicsById().keySet());
+                .containsAll(sim.invariants.image().partitions().keySet());
     // A single voter is a quorum without asking anybody.
     boolean isAnyAlone =
         sim.nodes().stream()

@@ -4,6 +4,7 @@ import static io.tidemark.simulation.engine.ClusterInvariant.COMMITTED_ON_ALL_IN
 import static io.tidemark.simulation.engine.ClusterInvariant.ELECTABLE_REPLICAS_ARE_COMPLETE;
 import static io.tidemark.simulation.engine.ClusterInvariant.HIGH_WATERMARK_IS_VALID;
 import static io.tidemark.simulation.engine.ClusterInvariant.ISR_IS_WELL_FORMED;
+import static io.tidemark.simulation.engine.ClusterInvariant.LAST_RUNNING_COPY_IS_KEPT;
 import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_EPOCHS_MATCH_BATCHES;
 import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_IS_COMPLETE;
 import static io.tidemark.simulation.engine.ClusterInvariant.LEADER_WAITS_FOR_CONTROLLERS_ISR;
@@ -52,6 +53,10 @@ final class PartitionChecker {
   private boolean undecided;
 
   private boolean uncleanBeforeRestore;
+  private boolean isUncleanElectionRequested;
+
+  /** The nodes that have stopped with all committed records since the state last changed. */
+  private final Set<Integer> stoppedComplete = new HashSet<>();
 
   PartitionChecker(Simulation sim, PartitionId id) {
     this.sim = sim;
@@ -73,6 +78,11 @@ final class PartitionChecker {
   /** Returns whether an unclean election may legitimately have lost committed records. */
   boolean wasUnclean() {
     return lastUncleanEpoch > 0 || uncleanBeforeRestore;
+  }
+
+  /** Notes an operator's request for an unclean election, which may arrive at any later time. */
+  void allowUncleanElection() {
+    isUncleanElectionRequested = true;
   }
 
   void restore(List<SimulatedBatch> batches, long start, long end, boolean unclean) {
@@ -175,6 +185,9 @@ final class PartitionChecker {
                   epoch,
                   other.node,
                   other.node == replica.node ? " before its restart" : ""));
+    }
+    if (!wasUnclean() && !sim.faults.lostWrites.hasShortened(replica.node, id)) {
+      oracle.checkKnowsDeletedBatches(replica.log.state(), replica.node);
     }
     if (undecided && epoch >= lastUncleanEpoch) {
       undecided = false;
@@ -300,9 +313,47 @@ final class PartitionChecker {
         .minIsr(state.replicationFactor());
   }
 
+  void recordProcessExit(SimulatedNode node) {
+    if (state != null && !state.removing().isEmpty() && hasCommittedRecords(node)) {
+      stoppedComplete.add(node.id);
+    }
+  }
+
+  /**
+   * Checks that a change removes a replica with all committed records only if another such replica
+   * is running. It looks at the processes and disks, and not at the metadata. Any node can crash
+   * while the controller decides, so it is enough that the other replica has run since the previous
+   * change, if that change already announced the removal.
+   */
+  void checkRemovedReplicas(PartitionState before, PartitionState after) {
+    if (before == null || undecided || oracle.end() == oracle.deletedTo()) {
+      return;
+    }
+    for (int removed : before.replicas()) {
+      if (after.replicas().contains(removed) || !hasCommittedRecords(sim.node(removed))) {
+        continue;
+      }
+      boolean wasAnnounced = before.removing().contains(removed);
+      boolean hasRunningCopy =
+          after.replicas().stream()
+              .map(sim::node)
+              .anyMatch(
+                  node ->
+                      (node.isUp() && hasCommittedRecords(node))
+                          || (wasAnnounced && stoppedComplete.contains(node.id)));
+      if (!hasRunningCopy) {
+        throw new InvariantViolation(
+            LAST_RUNNING_COPY_IS_KEPT,
+            "node %s loses its replica, but no other running replica has all committed records: %s becomes %s"
+                .formatted(removed, before, after));
+      }
+    }
+  }
+
   /** Checks a change of the partition's state that the controller has committed. */
   void checkStateChange(PartitionState before, PartitionState after) {
     state = after;
+    stoppedComplete.clear();
     if (before != null) {
       checkEpochsIncrease(before, after);
       classifyChange(before, after);
@@ -358,7 +409,7 @@ final class PartitionChecker {
   /** Checks that the settings allow a loss, and lets the topic's workloads begin a new history. */
   private void checkUncleanElection(PartitionState before) {
     TopicImage topic = sim.invariants.image().topicsById().get(id.topicId());
-    if (!topic.config().uncleanLeaderElection()) {
+    if (!topic.config().uncleanLeaderElection() && !isUncleanElectionRequested) {
       if (sim.topology.eachCommit()
           || before.replicas().stream().anyMatch(before::hasAllCommittedRecords)) {
         throw new InvariantViolation(

@@ -9,6 +9,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.simulation.engine.InvariantViolation;
@@ -217,7 +218,10 @@ final class ProducerClient implements SimProducer.Shell {
     boolean isLoss =
         error == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
             && sim.invariants.partition(partitionId(partition)).wasUnclean();
-    if (!isLoss && !sim.invariants.isAnyOffline(topic.name())) {
+    boolean isOffline =
+        sim.invariants.image().partition(partitionId(partition)).leader()
+            == PartitionState.NO_LEADER;
+    if (!isLoss && !isOffline) {
       throw new InvariantViolation(CLUSTER_RECOVERS, "after healing a write failed with " + error);
     }
   }

@@ -173,7 +173,7 @@ final class ResponseChecker {
 
   void checkReorderingIsAllowed(PartitionId id, int producer, long before, long offset) {
     PartitionChecker checker = sim.invariants.partition(id);
-    if (!checker.wasUnclean() && !checker.oracle().isAnyDeleted()) {
+    if (!checker.wasUnclean()) {
       throw new InvariantViolation(
           PRODUCERS_ARE_IDEMPOTENT,
           "producer %s received offset %s after %s".formatted(producer, offset, before));

@@ -308,8 +308,7 @@ public final class Simulation {
 
   private void injectFaultsAndRecover() {
     PermanentFault endless = begin();
-    while (trace.steps() < mix.steps()
-        || now < faults.partitions().compaction.busyUntil && trace.steps() < MAX_FAULT_STEPS) {
+    while (trace.steps() < mix.steps() || faults.isBusy() && trace.steps() < MAX_FAULT_STEPS) {
       second.startIfDue();
       faults.scheduleDueFaults(trace.steps());
       step();

@@ -50,8 +50,7 @@ final class TopicWorkload implements Workload {
   @Override
   public String describePending() {
     for (ProducerClient producer : producers) {
-      boolean offline = sim.invariants.isAnyOffline(producer.topic());
-      if (!producer.isIdle() || (!offline && !producer.hasWrittenProbes())) {
+      if (!producer.isIdle() || !producer.hasWrittenProbes()) {
         return producer + " has not written all";
       }
     }

@@ -332,17 +332,13 @@ public final class TransactionChecker implements Workload {
       for (Record record :
           isVisible(id, stored.batch()) ? stored.batch().records() : List.<Record>of()) {
         ByteBuffer value = CompactedTopicModel.valueOf(record).duplicate();
-        if (attempts.get(value.getInt()).visible.add(value.getInt())) {
-          copied.computeIfAbsent(value.getInt(), input -> new ArrayList<>()).add(value.getLong());
-        } else {
-          // A leader that never had the deleted records cannot recognise their retry.
-          check(
-              oracle.isAnyDeleted(),
-              TRANSACTIONS_ARE_ATOMIC,
-              "the record at %s of %s is there twice",
-              record.offset(),
-              id);
-        }
+        check(
+            attempts.get(value.getInt()).visible.add(value.getInt()),
+            TRANSACTIONS_ARE_ATOMIC,
+            "the record at %s of %s is there twice",
+            record.offset(),
+            id);
+        copied.computeIfAbsent(value.getInt(), input -> new ArrayList<>()).add(value.getLong());
       }
     }
   }

@@ -31,7 +31,7 @@ final class ExpectedCoverage {
     "controller-LEADER_NOT_AVAILABLE controller-NO_REASSIGNMENT_IN_PROGRESS",
     "controller-REQUEST_TIMED_OUT controller-STALE_BROKER_EPOCH",
     "controller-TOPIC_ALREADY_EXISTS controller-UNKNOWN_TOPIC_ID",
-    "crashed-after-ack crashed-after-commit crashed-after-vote proposal-late",
+    "crashed-after-ack crashed-after-commit crashed-after-vote proposal-late hanging-move-abandoned",
     "delete-records-FENCED_LEADER_EPOCH delete-records-NONE",
     "delete-records-NOT_LEADER_OR_FOLLOWER delete-records-OFFSET_OUT_OF_RANGE",
     "delete-records-UNKNOWN_LEADER_EPOCH delete-records-UNKNOWN_TOPIC_ID",
@@ -40,7 +40,7 @@ final class ExpectedCoverage {
     "election-after-unflushed-outage",
     "epoch-end-FENCED_LEADER_EPOCH epoch-end-NONE epoch-end-NOT_LEADER_OR_FOLLOWER",
     "epoch-end-UNKNOWN_LEADER_EPOCH epoch-end-UNKNOWN_TOPIC_ID",
-    "confirm-epoch-NONE wake-follower-NONE producer-ids-NONE",
+    "confirm-epoch-NONE wake-follower-NONE fetch-producers-NONE",
     "fetch-FENCED_LEADER_EPOCH fetch-NONE fetch-NOT_LEADER_OR_FOLLOWER fetch-diverging",
     "fetch-OFFSET_OUT_OF_RANGE fetch-UNKNOWN_LEADER_EPOCH fetch-UNKNOWN_TOPIC_ID",
     "fetch-ahead-of-disk fetch-of-leader-end-only push-of-records push-of-high-watermark",
@@ -102,6 +102,8 @@ final class ExpectedCoverage {
       case MIXED -> Stream.concat(MIXED.stream(), PermanentFault.COVERAGE.stream()).toList();
       case ENDLESS -> PermanentFault.COVERAGE;
       case HOSTILE -> hostile();
+      case REASSIGNMENTS ->
+          List.of("hanging-move-abandoned", "fault-shrink-to-dead-replica", "replica-removed");
       case JOURNAL -> List.of(JOURNAL.split(" "));
       case RELEASES -> List.of("release-deployed", "release-rolled-back", "machine-unreadable");
       case MACHINES -> List.of(MACHINES.split(" "));

@@ -48,6 +48,9 @@ public enum ClusterInvariant {
    */
   REPLICA_WITH_DATA_LOSS_IS_NOT_ELECTABLE,
 
+  /** A replica with all committed records is removed only if another such replica is running. */
+  LAST_RUNNING_COPY_IS_KEPT,
+
   /** A log's list of leader epochs is strictly increasing, and agrees with the log's batches. */
   LEADER_EPOCHS_MATCH_BATCHES,
 

@@ -53,6 +53,10 @@ public final class FaultPlan {
           Kind.CREATE_TOPIC,
           Kind.REASSIGN,
           Kind.REASSIGN,
+          Kind.ADMINISTER,
+          Kind.ADMINISTER,
+          Kind.ABANDON_REASSIGNMENT,
+          Kind.SHRINK_TO_DEAD_REPLICA,
           Kind.CHANGE_VOTERS,
           Kind.CHANGE_VOTERS,
           Kind.REMOVE_CONTROLLER);
@@ -84,6 +88,14 @@ public final class FaultPlan {
           Kind.LAG_BEFORE_CRASH,
           Kind.DEPOSE_LEADER,
           Kind.DAMAGE_LOG);
+
+  private static final List<Kind> REASSIGNMENTS =
+      List.of(
+          Kind.REASSIGN,
+          Kind.ADMINISTER,
+          Kind.ABANDON_REASSIGNMENT,
+          Kind.ABANDON_REASSIGNMENT,
+          Kind.SHRINK_TO_DEAD_REPLICA);
 
   /**
    * The faults that test leases: they stop or delay a broker's heartbeats, or replace the
@@ -135,6 +147,7 @@ public final class FaultPlan {
       case CLOCK_JUMP, CLOCK_DRIFT -> !mix.has(SimulationFeature.LEASES);
       // These wait for the lag time, whose default would make a seed ten times as long.
       case LAG_BEFORE_CRASH,
+          ABANDON_REASSIGNMENT,
           LAST_REPLICA_FAILS,
           LEADER_FAILS_DURING_COPY,
           LEADER_CLEANS_DURING_COPY,
@@ -160,6 +173,9 @@ public final class FaultPlan {
               Kind.RETURN_FROM_OLD_COPY,
               Kind.RETURN_FROM_OLD_COPY,
               Kind.FORCED_RECOVERY));
+    }
+    if (mix.has(SimulationFeature.REASSIGNMENTS) && random.happens(0.7)) {
+      return random.oneOf(REASSIGNMENTS);
     }
     if (mix.has(SimulationFeature.AIMED) && random.happens(0.7)) {
       return random.oneOf(AIMED);

@@ -38,6 +38,8 @@ public enum SimulationFeature {
   UNCLEAN,
   /** Many faults strike at the worst moment. */
   AIMED,
+  /** Most faults are an operator's requests at the worst moments; see {@code SimulatedOperator}. */
+  REASSIGNMENTS,
   /** Only faults that stop or delay a broker's messages, often for a long time. */
   SILENCE,
   /** Nodes come and go, and an operator forces a recovery: {@code NodeLifecycleFaults}. */

@@ -28,6 +28,13 @@ public enum SimulationProfile {
       Rates.USUAL,
       SimulationFeature.AIMED,
       SimulationFeature.RECORDS),
+  REASSIGNMENTS(
+      /* steps= */ 3_000,
+      /* faults= */ 10,
+      Rates.USUAL,
+      SimulationFeature.ODD,
+      SimulationFeature.REASSIGNMENTS,
+      SimulationFeature.RECORDS),
   UNCLEAN(
       /* steps= */ 2_000,
       /* faults= */ 5,

@@ -76,6 +76,7 @@ public record WorkloadAndFaultMix(
     add(traits, random.happens(0.8), SimulationFeature.ODD);
     add(traits, random.happens(0.1), SimulationFeature.UNCLEAN);
     add(traits, random.happens(0.1), SimulationFeature.AIMED);
+    add(traits, random.happens(0.15), SimulationFeature.REASSIGNMENTS);
     Rates rates =
         random.oneOf(List.of(Rates.USUAL, Rates.USUAL, Rates.HIGH, Rates.LOSSY, Rates.CRASHY));
     add(traits, random.happens(0.15), SimulationFeature.SECOND_CLUSTER);
