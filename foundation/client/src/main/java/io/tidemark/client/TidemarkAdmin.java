@@ -392,6 +392,9 @@ public final class TidemarkAdmin {
    * The stage completes when the move has begun. The new replicas then copy the log before the old
    * replicas are removed, which you can follow in {@link PartitionDescription}.
    *
+   * <p>A cancellation is a move back to the original replicas. A new replica that already has all
+   * records therefore stays until the original replicas are in sync.
+   *
    * @param brokers the target broker IDs with the preferred leader first, or null to cancel the
    *     current reassignment
    */

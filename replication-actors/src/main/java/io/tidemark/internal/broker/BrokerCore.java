@@ -303,10 +303,13 @@ public final class BrokerCore {
       // The notice is a duplicate, or the partition has been assigned to this broker again.
       return;
     }
-    if (removed.wasAheadOfLeader() && !image.isDeleted(partition)) {
+    PartitionState state = image.partition(partition);
+    // The metadata of a forced recovery may predate the reassignment that moved the partition here.
+    boolean awaitsRecovery = state != null && state.uncleanEpoch() > state.leaderEpoch();
+    if (awaitsRecovery || (removed.wasAheadOfLeader() && !image.isDeleted(partition))) {
       logsToKeep.add(partition);
       String message =
-          "The replica of %s was removed from broker %s, but has committed records that its leader lacks. The broker moves its log to the folder 'kept' in its storage directory, and never deletes it";
+          "The replica of %s was removed from broker %s, but may have committed records that the remaining replicas lack. The broker moves its log to the folder 'kept' in its storage directory, and never deletes it";
       effects.add(Report.error(message.formatted(nameOf(partition), brokerId())));
     }
     repairs.handleReplicaRemoved(partition, effects);

@@ -4,6 +4,7 @@ import static io.tidemark.internal.invariant.Invariant.CONTROLLER_RESPONDS_AFTER
 import static io.tidemark.internal.invariant.Invariant.ONLY_LEADER_EXPANDS_ISR;
 import static io.tidemark.internal.invariant.Invariant.PARTITION_EPOCHS_INCREASE;
 import static io.tidemark.internal.invariant.Invariant.PARTITION_STATE_IS_CONSISTENT;
+import static io.tidemark.internal.invariant.Invariant.REMOVAL_KEEPS_IN_SYNC_REPLICA;
 
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.ControllerInput;
@@ -87,8 +88,24 @@ final class MetadataInvariants {
             partition,
             before,
             after);
+        REMOVAL_KEEPS_IN_SYNC_REPLICA.check(
+            removesReplicasSafely(before, after), CHANGE, partition, before, after);
       }
     }
+  }
+
+  /**
+   * Returns whether a change removes only replicas that an earlier change has marked for removal,
+   * and leaves a leader that was in sync before.
+   */
+  private static boolean removesReplicasSafely(PartitionState before, PartitionState after) {
+    for (Integer replica : before.replicas()) {
+      if (!after.replicas().contains(replica)
+          && !(before.removing().contains(replica) && before.isr().contains(after.leader()))) {
+        return false;
+      }
+    }
+    return true;
   }
 
   /**

@@ -312,6 +312,17 @@ class BrokerCoreTest {
   }
 
   @Test
+  void a_replica_that_the_metadata_of_a_forced_recovery_does_not_list_keeps_its_files() {
+    PartitionState elsewhere =
+        partitionOn(4).leaderEpoch(2).partitionEpoch(2).awaitingRecovery().build();
+    apply(new MetadataRecord.PartitionChanged(BAD, elsewhere));
+
+    handle(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ false));
+
+    assertThat(effects).contains(new BrokerEffect.EraseLog(BAD, /* keepsFiles= */ true));
+  }
+
+  @Test
   void the_damaged_log_of_a_replica_that_was_reassigned_away_is_deleted() {
     PartitionState elsewhere = partitionOn(4).leaderEpoch(2).partitionEpoch(2).build();
     handle(

@@ -459,7 +459,17 @@ public final class ControllerFixture {
     return errorOf(isrProposal(partition, isr));
   }
 
-  /** All running replicas catch up. */
+  /** Lets the unfenced brokers confirm that they run, so that unneeded replicas are removed. */
+  public void confirmRemovals() {
+    if (image.partitions().values().stream().anyMatch(it -> !it.removing().isEmpty())) {
+      image.brokers().values().stream()
+          .filter(it -> !it.fenced())
+          .forEach(it -> heartbeat(it.id()));
+      tick();
+    }
+  }
+
+  /** All running replicas catch up, and the reassignments that waited for them complete. */
   public void catchUp() {
     image
         .partitions()
@@ -473,5 +483,6 @@ public final class ControllerFixture {
                 assertEquals(ErrorCode.NONE, proposeIsr(id, running));
               }
             });
+    confirmRemovals();
   }
 }

@@ -43,6 +43,7 @@ public final class ControllerStory implements Story {
       case "restart" -> restart(command.numbers(), !command.line().contains("unclean"));
       case "log" -> controller.setLogEnd(command.number(0), command.number(1), command.number(2));
       case "tick" -> controller.tick();
+      case "heartbeat" -> command.numbers().forEach(controller::heartbeat);
       case "reassign" ->
           controller.request(new AlterPartitionReassignment("orders", 0, command.numbers()));
       case "isr" -> controller.proposeIsr(partition, command.numbers());

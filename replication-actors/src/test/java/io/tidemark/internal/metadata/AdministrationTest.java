@@ -198,6 +198,7 @@ class AdministrationTest {
     for (PartitionId partition : List.of(orders, wide)) {
       cluster.proposeIsr(partition, cluster.state(partition).replicas());
     }
+    cluster.confirmRemovals();
     assertEquals(List.of(), cluster.image.partitionsOn(1));
   }
 

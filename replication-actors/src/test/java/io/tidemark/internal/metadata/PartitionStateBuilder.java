@@ -14,6 +14,7 @@ public final class PartitionStateBuilder {
   private List<Integer> offline = List.of();
   private int leader;
   private int leaderEpoch;
+  private int uncleanEpoch;
   private int partitionEpoch;
 
   private PartitionStateBuilder(List<Integer> replicas) {
@@ -60,6 +61,12 @@ public final class PartitionStateBuilder {
     return this;
   }
 
+  /** Leaves the partition without a leader and an ISR, as a forced recovery does. */
+  public PartitionStateBuilder awaitingRecovery() {
+    uncleanEpoch = Integer.MAX_VALUE;
+    return leader(PartitionState.NO_LEADER).isr(List.of());
+  }
+
   public PartitionState build() {
     return new PartitionState(
         replicas,
@@ -72,7 +79,7 @@ public final class PartitionStateBuilder {
         /* adding= */ List.of(),
         /* removing= */ List.of(),
         offline,
-        /* uncleanEpoch= */ 0,
+        uncleanEpoch,
         /* pinned= */ false,
         /* lastKnownElr= */ List.of(),
         /* provisional= */ false);

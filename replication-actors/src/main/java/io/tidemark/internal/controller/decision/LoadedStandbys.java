@@ -62,6 +62,7 @@ public final class LoadedStandbys {
     List<Integer> hosts = liveHosts(partition, image);
     // After a controller failover, an old replica counts as loaded until its first heartbeat.
     return assignment.adding().stream()
+            .filter(assignment.target()::contains)
             .anyMatch(id -> hosts.contains(id) && !isLoaded(partition, id))
         && assignment.removing().stream()
             .filter(
@@ -74,17 +75,6 @@ public final class LoadedStandbys {
     return image.hostsOf(image.requireTopic(partition.topicId()).name()).stream()
         .map(StateMachineHosts.Host::brokerId)
         .filter(id -> image.requireBroker(id).isEligible())
-        .toList();
-  }
-
-  /**
-   * Returns the state machine and journal partitions whose reassignments still have replicas to
-   * remove, and may therefore be waiting for a new replica to load.
-   */
-  public static List<PartitionId> findUnfinishedReassignments(MetadataImage image) {
-    return image.hostings().keySet().stream()
-        .flatMap(topic -> image.partitionsOf(topic).stream())
-        .filter(id -> !image.requirePartition(id).removing().isEmpty())
         .toList();
   }
 

@@ -279,10 +279,26 @@ public final class PartitionLeaderElection {
         state.provisional());
   }
 
-  /** Changes the replicas after a validated reassignment request. */
+  /** Starts, replaces or cancels a reassignment after a validated request. */
   public Optional<PartitionState> reassign(PartitionState state, ReplicaAssignment assignment) {
     return computeNextState(
         state, assignment, Set.copyOf(state.isr()), Departure.NONE, state.recovering());
+  }
+
+  /**
+   * Returns the state without the replicas that a reassignment no longer needs, or empty if it
+   * needs all of them. The old replicas can go when all target replicas are in sync, and an
+   * abandoned replica as soon as it lacks committed records. Nothing can go if no leader would
+   * remain, because any replica may then have the longest log. Only {@code ReplicaRemovals} may
+   * apply the result.
+   */
+  public Optional<PartitionState> removeUnneededReplicas(PartitionState state) {
+    ReplicaAssignment current = ReplicaAssignment.of(state);
+    ReplicaAssignment next =
+        mustKeepOldReplicas(current) ? current : current.completeIfInSync(state.isr());
+    return reassign(state, next.withoutUnfinishedCopies(state))
+        .filter(after -> after.replicas().size() < state.replicas().size())
+        .filter(after -> after.leader() != PartitionState.NO_LEADER);
   }
 
   private Optional<PartitionState> computeNextState(
@@ -291,10 +307,10 @@ public final class PartitionLeaderElection {
   }
 
   /**
-   * Computes the partition's next leader, ISR and ELR, and completes its reassignment if possible.
-   * Returns empty if nothing changes. Removing a replica starts a new leader epoch. Otherwise, a
-   * removed replica that still fetches could rejoin the ISR after it is assigned again, and then
-   * delete its data when it learns of the earlier removal.
+   * Computes the partition's next leader, ISR and ELR, and completes a reassignment that only adds
+   * replicas if they are in sync. Returns empty if nothing changes. Removing a replica starts a new
+   * leader epoch. Otherwise, a removed replica that still fetches could rejoin the ISR after it is
+   * assigned again, and then delete its data when it learns of the earlier removal.
    */
   private Optional<PartitionState> computeNextState(
       PartitionState before,
@@ -308,16 +324,9 @@ public final class PartitionLeaderElection {
     if (departure.loss() != Loss.NOTHING) {
       completeReplicas.removeAll(departure.replicas());
     }
-    LeaderAndIsr chosen = chooseLeader(before.leader(), assignment.replicas(), isr);
+    LeaderAndIsr outcome = chooseLeader(before.leader(), assignment.replicas(), isr);
     ReplicaAssignment nextAssignment =
-        assignment.isInProgress() && mustKeepOldReplicas(assignment)
-            ? assignment
-            : assignment.completeIfInSync(chosen.isr());
-    // Completing a reassignment may remove the chosen leader, so choose again in that case.
-    LeaderAndIsr outcome =
-        nextAssignment == assignment
-            ? chosen
-            : chooseLeader(chosen.leader(), nextAssignment.replicas(), chosen.isr());
+        assignment.removing().isEmpty() ? assignment.completeIfInSync(outcome.isr()) : assignment;
     List<Integer> replicas = nextAssignment.replicas();
     List<Integer> elr;
     if (outcome.isr().size() >= config.minIsr(nextAssignment.replicationFactor())) {

@@ -9,6 +9,10 @@ import java.util.List;
  * A partition's replicas and the state of its reassignment (KIP-455). During a reassignment, the
  * old replicas stay in addition to the new ones. So no data is lost if it never completes.
  *
+ * <p>A replica that a cancelled or replaced reassignment has added is <em>abandoned</em>, and is in
+ * both {@code adding} and {@code removing}. It does not leave at once, because it may have the last
+ * copy of the records.
+ *
  * @param replicas the broker IDs of the replicas that the partition should end up with, followed by
  *     those of the replicas to remove
  * @param adding the broker IDs of the replicas that the reassignment adds
@@ -39,14 +43,13 @@ public record ReplicaAssignment(
 
   /**
    * Returns the assignment that moves the partition to these replicas. It replaces any reassignment
-   * in progress.
+   * in progress, and keeps all current replicas.
    */
   public ReplicaAssignment reassignTo(List<Integer> target) {
-    List<Integer> original = original();
-    List<Integer> leaving = without(original, target);
+    List<Integer> leaving = without(replicas, target);
     List<Integer> all = new ArrayList<>(target);
     all.addAll(leaving);
-    return new ReplicaAssignment(all, without(target, original), leaving, pinned);
+    return new ReplicaAssignment(all, without(all, original()), leaving, pinned);
   }
 
   public ReplicaAssignment withPinned(boolean isPinned) {
@@ -61,6 +64,19 @@ public record ReplicaAssignment(
     return isInProgress() && isr.containsAll(target())
         ? new ReplicaAssignment(target(), List.of(), List.of(), pinned)
         : this;
+  }
+
+  /** Returns the assignment without the abandoned replicas that lack committed records. */
+  ReplicaAssignment withoutUnfinishedCopies(PartitionState state) {
+    List<Integer> unfinished =
+        adding.stream()
+            .filter(id -> removing.contains(id) && !state.hasAllCommittedRecords(id))
+            .toList();
+    return new ReplicaAssignment(
+        without(replicas, unfinished),
+        without(adding, unfinished),
+        without(removing, unfinished),
+        pinned);
   }
 
   /**

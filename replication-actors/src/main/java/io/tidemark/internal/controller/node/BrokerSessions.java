@@ -130,7 +130,7 @@ public final class BrokerSessions {
   }
 
   /** Returns whether the broker has reported that it has read the metadata up to this offset. */
-  boolean hasRead(int brokerId, long metadataOffset) {
+  public boolean hasRead(int brokerId, long metadataOffset) {
     Progress last = progress.get(brokerId);
     return last != null && last.metadataOffset() >= metadataOffset;
   }

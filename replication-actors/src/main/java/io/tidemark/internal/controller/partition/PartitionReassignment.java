@@ -11,7 +11,6 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.Done;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -20,7 +19,8 @@ import java.util.Set;
 /**
  * Handles an operator's requests to start, replace or cancel the reassignment of a partition to
  * other brokers (KIP-455). The partition is then pinned, which means that automatic balancing does
- * not undo the operator's choice.
+ * not undo the operator's choice. A request never removes a replica by itself, but leaves that to
+ * {@link ReplicaRemovals}.
  */
 public final class PartitionReassignment {
   private PartitionReassignment() {}
@@ -45,7 +45,7 @@ public final class PartitionReassignment {
     PartitionId partition = partitions.get(request.partition());
     PartitionState state = changes.image().requirePartition(partition);
     ReplicaAssignment current = ReplicaAssignment.of(state);
-    if (request.replicas() == null && current.original().equals(current.replicas())) {
+    if (request.replicas() == null && !current.isInProgress()) {
       return reject(
           ErrorCode.NO_REASSIGNMENT_IN_PROGRESS,
           "partition %s has no reassignment to cancel; its replicas are %s",
@@ -85,18 +85,6 @@ public final class PartitionReassignment {
           target);
     }
     ReplicaAssignment targetAssignment = current.reassignTo(target).withPinned(true);
-    Set<Integer> completeReplicas = new HashSet<>(state.isr());
-    completeReplicas.addAll(state.elr());
-    if (!completeReplicas.isEmpty()
-        && Collections.disjoint(completeReplicas, targetAssignment.replicas())) {
-      return reject(
-          ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-          "partition %s cannot be assigned to %s: only the brokers %s have all of its records, and the assignment must keep one of them;"
-              + " wait until another one is in sync",
-          request.partition(),
-          targetAssignment.replicas(),
-          completeReplicas);
-    }
     changes.reelect(partition, (election, before) -> election.reassign(before, targetAssignment));
     return new Done(ErrorCode.NONE);
   }

@@ -241,11 +241,8 @@ public final class NodeReplicaCounts {
   Optional<List<Integer>> withHost(PartitionId id) {
     PartitionState state = image.requirePartition(id);
     List<Integer> target = ReplicaAssignment.of(state).target();
-    // Keep in-sync replicas that the running reassignment has added. Changing the target would drop
-    // them at once, before their replacement is in sync.
     Optional<Integer> leaving =
         target.stream()
-            .filter(it -> !(state.adding().contains(it) && state.isr().contains(it)))
             .min(
                 Comparator.<Integer, Boolean>comparing(nodes::contains)
                     .thenComparingInt(it -> -replicaCount(it)));

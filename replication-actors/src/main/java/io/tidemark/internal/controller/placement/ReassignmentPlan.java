@@ -68,7 +68,7 @@ public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Inte
     NO_SPACE("the disks of all other nodes are above tidemark.healing.max-disk-usage-percent"),
     DISK_FULL("the disk of the new replica is full"),
     LOADING(
-        "the new replicas have all records, but have not yet loaded their state machines or entities"),
+        "the new replicas have all records, but have not yet confirmed that they run, or loaded their state machines or entities"),
     NODE_DOWN("a node or its disk is down, and may return"),
     LIMIT("at most " + MAX_MOVES + " moves run at a time");
 

@@ -162,13 +162,8 @@ public final class ReassignmentPlanner {
   private void replaceLeavingReplicas(PartitionId id, Purpose purpose) {
     PartitionState state = image.requirePartition(id);
     List<Integer> before = ReplicaAssignment.of(state).target();
-    // An in-sync replica that the running reassignment has added must leave in a later move.
-    // Changing the target now would drop it before its replacement is in sync.
     List<Integer> leaving =
-        before.stream()
-            .filter(it -> !image.nodes().stateOf(it).staysInCluster())
-            .filter(it -> !(state.adding().contains(it) && state.isr().contains(it)))
-            .toList();
+        before.stream().filter(it -> !image.nodes().stateOf(it).staysInCluster()).toList();
     if (leaving.isEmpty()) {
       return;
     }
@@ -312,6 +307,7 @@ public final class ReassignmentPlanner {
       List<Integer> before = ReplicaAssignment.of(state).target();
       Optional<List<Integer>> target =
           state.removing().stream()
+              .filter(it -> !state.adding().contains(it))
               .filter(it -> image.nodes().stateOf(it).staysInCluster())
               .findFirst()
               .map(oldReplica -> NodeReplicaCounts.replaced(before, node, oldReplica))
@@ -325,11 +321,13 @@ public final class ReassignmentPlanner {
   }
 
   /**
-   * Returns whether the node's replica is new and still catching up, so that it can be dropped
-   * safely. That is never so in a leaderless partition, where any replica may have the longest log.
+   * Returns whether the node's replica is a new target replica that is still catching up, so that
+   * withdrawing the move frees its space soon. That is never so in a leaderless partition, where
+   * any replica may have the longest log.
    */
   private static boolean isUnfinishedCopy(PartitionState state, int node) {
     return state.adding().contains(node)
+        && !state.removing().contains(node)
         && !state.hasAllCommittedRecords(node)
         && state.leader() != PartitionState.NO_LEADER;
   }

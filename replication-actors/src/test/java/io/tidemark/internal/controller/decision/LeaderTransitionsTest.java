@@ -37,17 +37,19 @@ class LeaderTransitionsTest {
   }
 
   @Test
-  void a_reassignment_to_in_sync_replicas_without_state_to_load_completes_at_once() {
+  void a_reassignment_to_in_sync_replicas_without_state_to_load_can_remove_the_leader() {
     var withoutLeader = ReplicaAssignment.of(ledBy(1)).reassignTo(List.of(2, 3));
 
-    PartitionState next = election().reassign(ledBy(1), withoutLeader).orElseThrow();
+    PartitionState moving = election().reassign(ledBy(1), withoutLeader).orElseThrow();
+
+    PartitionState next = election().removeUnneededReplicas(moving).orElseThrow();
 
     assertThat(next.replicas()).containsExactly(2, 3);
     assertThat(next.leader()).isEqualTo(2);
   }
 
   @Test
-  void the_last_in_sync_replica_stays_in_the_isr_at_its_shutdown_and_its_reassignment_completes() {
+  void the_last_in_sync_replica_stays_in_the_isr_at_its_shutdown_and_no_replica_is_removed() {
     controller.requestShutdown(1);
     var shrinking =
         new PartitionState(
@@ -66,10 +68,7 @@ class LeaderTransitionsTest {
             /* lastKnownElr= */ List.of(),
             /* provisional= */ false);
 
-    PartitionState next = election().handleControlledShutdown(shrinking, 1).orElseThrow();
-
-    assertThat(next.isr()).containsExactly(1);
-    assertThat(next.replicas()).containsExactly(1);
+    assertThat(election().handleControlledShutdown(shrinking, 1)).isEmpty();
   }
 
   @Test

@@ -25,6 +25,7 @@ class LoadedStandbysTest {
 
   private final ControllerFixture cluster = ControllerFixture.withBrokers(1);
   private PartitionId partition;
+  private boolean isNewReplicaLoaded;
 
   @BeforeEach
   void startReassignment() {
@@ -57,7 +58,14 @@ class LoadedStandbysTest {
   }
 
   private List<Integer> replicasAfterCatchingUp() {
-    cluster.catchUp();
+    if (!cluster.state(partition).isr().contains(2)) {
+      cluster.proposeIsr(partition, List.of(1, 2));
+    }
+    if (isNewReplicaLoaded) {
+      reportLoaded(2);
+    } else {
+      cluster.heartbeat(2);
+    }
     cluster.tick();
     return cluster.state(partition).replicas();
   }
@@ -71,7 +79,7 @@ class LoadedStandbysTest {
         Map.of(ReassignmentPlan.Obstacle.LOADING, 1),
         ReassignmentPlanner.plan(cluster.image).waiting());
 
-    reportLoaded(2);
+    isNewReplicaLoaded = true;
 
     assertEquals(List.of(2), replicasAfterCatchingUp());
   }
@@ -101,7 +109,7 @@ class LoadedStandbysTest {
   @Test
   void a_reassignment_completes_at_once_if_the_old_replica_has_crashed() {
     host(2);
-    cluster.catchUp();
+    cluster.proposeIsr(partition, List.of(1, 2));
     cluster.reportCrash(1);
 
     assertEquals(List.of(2), replicasAfterCatchingUp());

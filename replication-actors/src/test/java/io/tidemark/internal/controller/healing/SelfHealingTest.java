@@ -411,6 +411,7 @@ class SelfHealingTest {
     cluster.restartCleanly(3, /* incarnation= */ 2);
     cluster.image.partitions().keySet().forEach(id -> cluster.proposeIsr(id, List.of(1, 2, 3)));
     cluster.heal();
+    cluster.confirmRemovals();
 
     assertEquals(4, plan().running());
   }
@@ -489,6 +490,7 @@ class SelfHealingTest {
     succeeds(new ReportDisk(4, NodeState.Disk.FULL));
     cluster.heal();
     cluster.heal();
+    cluster.confirmRemovals();
     assertEquals(List.of(ReassignmentPlan.MAX_MOVES - 2), replicasOn(4));
 
     succeeds(new ReportDisk(4, NodeState.Disk.CROWDED));
@@ -508,6 +510,7 @@ class SelfHealingTest {
 
     cluster.start(5);
     IntStream.range(0, ReassignmentPlan.MAX_MOVES).forEach(step -> cluster.heal());
+    cluster.confirmRemovals();
 
     assertEquals(List.of(0, 60), replicasOn(4, 5));
   }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.partition;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
@@ -13,6 +14,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Reassignments of partitions to other replicas (KIP-455). */
 class PartitionReassignmentTest {
@@ -24,11 +27,25 @@ class PartitionReassignmentTest {
   }
 
   private ErrorCode reassign(Integer... replicas) {
-    return controller.errorOf(new AlterPartitionReassignment("orders", 0, List.of(replicas)));
+    return request(List.of(replicas));
   }
 
   private ErrorCode cancel() {
-    return controller.errorOf(new AlterPartitionReassignment("orders", 0, null));
+    return request(null);
+  }
+
+  /** Sends the request, after which all unfenced brokers confirm that they run. */
+  private ErrorCode request(List<Integer> replicas) {
+    ErrorCode error = controller.errorOf(new AlterPartitionReassignment("orders", 0, replicas));
+    controller.confirmRemovals();
+    return error;
+  }
+
+  /** Sends the request, after which only these brokers send heartbeats for half a session. */
+  private void requestWhileRunning(List<Integer> replicas, int... running) {
+    assertEquals(
+        ErrorCode.NONE, controller.errorOf(new AlterPartitionReassignment("orders", 0, replicas)));
+    controller.run(ControllerFixture.SECOND, running);
   }
 
   /** A partition on exactly these brokers, all of them in sync, the first one its leader. */
@@ -49,6 +66,7 @@ class PartitionReassignmentTest {
       members.add(state().leader());
     }
     assertEquals(ErrorCode.NONE, controller.proposeIsr(partition, members));
+    controller.confirmRemovals();
   }
 
   @Test
@@ -111,7 +129,7 @@ class PartitionReassignmentTest {
   }
 
   @Test
-  void removing_replicas_completes_at_once_if_the_target_replicas_are_in_sync() {
+  void removing_replicas_needs_no_copying_if_the_target_replicas_are_in_sync() {
     createPartitionOn(0, 1, 2);
 
     reassign(2, 1);
@@ -164,39 +182,111 @@ class PartitionReassignmentTest {
 
     assertEquals(ErrorCode.NONE, cancel());
 
+    assertEquals(3, state().leader(), "until all original replicas are in sync");
+    controller.restartCleanly(1, /* incarnation= */ 2);
+    proposeIsr(List.of(0, 1, 2, 3));
     assertEquals(0, state().leader());
-    assertEquals(epoch + 1, state().leaderEpoch());
-    assertEquals(List.of(0), state().isr());
+    assertThat(state().leaderEpoch()).isGreaterThan(epoch);
+    assertEquals(List.of(0, 1, 2), state().replicas());
+  }
+
+  /** Starts a move from [0, 1] to [3, 1] that hangs, because broker 1 is down. */
+  private void startHangingMove() {
+    createPartitionOn(0, 1);
+    controller.reportCrash(1);
+    reassign(3, 1);
+    proposeIsr(List.of(0, 3));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void cancelling_keeps_an_added_replica_that_is_the_last_running_copy(boolean isCrashNoticed) {
+    startHangingMove();
+    if (isCrashNoticed) {
+      controller.reportCrash(0);
+    }
+
+    requestWhileRunning(null, 3);
+
+    assertEquals(List.of(1, 0, 3), state().replicas());
+    assertEquals(List.of(3), state().removing());
+    assertEquals(2, state().replicationFactor());
   }
 
   @Test
-  void cancelling_is_rejected_when_only_added_replicas_have_all_records() {
-    createPartitionOn(0, 1);
-    reassign(3, 4);
-    proposeIsr(List.of(0, 1, 3));
-    controller.restartUncleanly(0, /* incarnation= */ 2);
-    controller.restartUncleanly(1, /* incarnation= */ 2);
-    assertEquals(List.of(3), state().isr());
-    assertEquals(List.of(), state().elr());
+  void replacing_a_move_keeps_the_last_running_copy_until_the_new_target_is_in_sync() {
+    startHangingMove();
+    controller.reportCrash(0);
 
-    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, cancel());
-    assertEquals(List.of(3), state().isr());
+    reassign(4, 5);
+    assertEquals(3, state().leader());
+    proposeIsr(List.of(3, 4, 5));
+
+    assertEquals(List.of(4, 5), state().replicas());
   }
 
   @Test
-  void a_reassignment_that_would_drop_the_only_replica_with_all_records_is_rejected() {
-    createPartitionOn(0, 1);
-    reassign(3, 4);
+  void cancelling_a_replaced_move_returns_to_the_replicas_before_the_first_move() {
+    startHangingMove();
+    reassign(4, 5);
+
+    cancel();
+    controller.restartCleanly(1, /* incarnation= */ 2);
     proposeIsr(List.of(0, 1, 3));
-    controller.restartUncleanly(0, /* incarnation= */ 2);
-    controller.restartUncleanly(1, /* incarnation= */ 2);
-    PartitionState before = state();
-    assertEquals(List.of(3), before.isr());
 
-    assertEquals(ErrorCode.INVALID_REPLICA_ASSIGNMENT, reassign(4, 5));
-    assertEquals(before, state());
+    assertThat(state().replicas()).containsExactlyInAnyOrder(0, 1);
+  }
 
-    assertEquals(ErrorCode.NONE, reassign(3, 5));
+  @Test
+  void a_move_to_a_broker_that_has_just_died_removes_no_replica_and_can_be_cancelled() {
+    createPartitionOn(0, 1, 2);
+    controller.heartbeat(2);
+
+    requestWhileRunning(List.of(2), 0, 1);
+    assertEquals(List.of(2, 0, 1), state().isr(), "the controller has not noticed the death");
+    controller.reportCrash(2);
+
+    assertEquals(ErrorCode.NONE, cancel());
+    assertEquals(List.of(0, 1), state().isr());
+    assertEquals(List.of(), state().removing());
+  }
+
+  @Test
+  void a_move_does_not_complete_if_the_new_replica_dies_while_it_joins_the_isr() {
+    createPartitionOn(0);
+    requestWhileRunning(List.of(1), 0, 1);
+
+    controller.proposeIsr(partition, List.of(0, 1));
+    controller.run(ControllerFixture.SECOND, 0);
+
+    assertEquals(List.of(1, 0), state().replicas());
+  }
+
+  @Test
+  void a_new_controller_completes_a_move_only_after_a_heartbeat_from_the_target() {
+    createPartitionOn(0, 1);
+    requestWhileRunning(List.of(1), 0);
+
+    controller.failOver();
+    controller.run(ControllerFixture.SECOND, 0);
+    assertEquals(List.of(1, 0), state().replicas());
+    controller.run(ControllerFixture.SECOND, 0, 1);
+
+    assertEquals(List.of(1), state().replicas());
+  }
+
+  @Test
+  void cancelling_drops_an_unfinished_copy_only_if_the_in_sync_replicas_run() {
+    createPartitionOn(0, 1);
+    controller.reportCrash(1);
+    reassign(3, 1);
+
+    requestWhileRunning(null, 3);
+    assertEquals(List.of(1, 0, 3), state().replicas());
+    controller.run(ControllerFixture.SECOND, 0, 3);
+
+    assertEquals(List.of(1, 0), state().replicas(), "without waiting for broker 1");
+    assertEquals(List.of(), state().removing());
   }
 
   @Test
@@ -271,7 +361,7 @@ class PartitionReassignmentTest {
   }
 
   @Test
-  void cancelling_is_accepted_when_the_isr_is_already_empty_after_unclean_restarts() {
+  void a_partition_without_a_leader_keeps_all_replicas_when_its_move_is_cancelled() {
     createPartitionOn(0, 1);
     reassign(0, 1, 3);
     proposeIsr(List.of(0, 1, 3));
@@ -280,7 +370,7 @@ class PartitionReassignmentTest {
     List.of(0, 1, 3).forEach(id -> controller.restartUncleanly(id, /* incarnation= */ 2));
     assertEquals(List.of(), state().isr());
 
-    assertEquals(ErrorCode.NONE, cancel(), "there is nothing left to lose");
-    assertEquals(List.of(0, 1, 3), state().replicas());
+    assertEquals(ErrorCode.NONE, cancel());
+    assertEquals(List.of(0, 1, 3, 4), state().replicas(), "broker 4 may have the longest log");
   }
 }

@@ -81,6 +81,7 @@ class StateTopicChangesTest {
   private void settle() {
     for (int round = 0; round < 20; round++) {
       cluster.image.partitions().forEach((id, state) -> cluster.proposeIsr(id, state.replicas()));
+      cluster.confirmRemovals();
       cluster.now += HealingSettings.DEFAULT.rebalanceDelay().toNanos();
       cluster.heal();
     }
