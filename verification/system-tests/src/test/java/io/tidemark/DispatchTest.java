@@ -169,7 +169,7 @@ class DispatchTest {
               "BackupRequest CompactRequest"
                   + " DeleteRecordsRequest DescribeProducersRequest ForwardedRequest"
                   + " ListOffsetsRequest ProduceRequest ReadStreamRequest WriteMarkerRequest"
-                  + " ConfirmEpochRequest FetchProducerIdsRequest PushHighWatermarkRequest WakeFollowerRequest"),
+                  + " ConfirmEpochRequest FetchProducersRequest PushHighWatermarkRequest WakeFollowerRequest"),
           new Exemption(
               "LogAccess LogEvent",
               "no others change what the cache holds",
@@ -197,7 +197,7 @@ class DispatchTest {
               "refused: only its network or nobody sends them",
               "BackupRequest CompactRequest DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest"
                   + " ForwardedRequest ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"
-                  + " ConfirmEpochRequest FetchProducerIdsRequest PushHighWatermarkRequest WakeFollowerRequest"),
+                  + " ConfirmEpochRequest FetchProducersRequest PushHighWatermarkRequest WakeFollowerRequest"),
           new Exemption(
               "PartitionLeaderRole ReplicaRequest",
               "ReplicaCore answers the first four, and partitions have no snapshots",
@@ -223,7 +223,7 @@ class DispatchTest {
               "refused: members do not ask for them",
               "Accepted BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse Described Failed"
                   + " ListOffsetsResponse ProduceResponse ReadStreamResponse SessionResponse"
-                  + " FetchProducerIdsResponse PushHighWatermarkResponse WakeFollowerResponse"),
+                  + " FetchProducersResponse PushHighWatermarkResponse WakeFollowerResponse"),
           new Exemption(
               "ControllerReplicaCore ControllerRequest",
               "the controller decides the others",
@@ -260,13 +260,13 @@ class DispatchTest {
               "refused: readers do not ask for them",
               "Accepted BackupResponse CompactResponse DescribeProducersResponse Described Failed FetchSnapshotResponse"
                   + " OffsetsForLeaderEpochResponse ProduceResponse ReadStreamResponse SessionResponse"
-                  + " ConfirmEpochResponse FetchProducerIdsResponse PushHighWatermarkResponse WakeFollowerResponse"),
+                  + " ConfirmEpochResponse FetchProducersResponse PushHighWatermarkResponse WakeFollowerResponse"),
           new Exemption(
               "ReplicaCore ReplicaRequest",
               "the leader gets the others, and all other roles refuse them",
               "BackupRequest DeleteRecordsRequest DescribeProducersRequest FetchSnapshotRequest ForwardedRequest"
                   + " ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"
-                  + " FetchProducerIdsRequest PushHighWatermarkRequest"),
+                  + " FetchProducersRequest PushHighWatermarkRequest"),
           new Exemption(
               "ReplicaCore ReplicaRole", "it compares the idle roles by identity", "Idle"),
           new Exemption(

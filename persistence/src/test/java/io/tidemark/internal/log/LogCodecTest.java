@@ -220,7 +220,7 @@ class LogCodecTest {
 
     assertEquals(
         "01"
-            + "00000179"
+            + "0000017a"
             + "0000000000000007"
             + "0000000000000000"
             + "0000000000000007"
@@ -278,7 +278,9 @@ class LogCodecTest {
             + "0000018bcfe56800"
             + "0000018bcfe56800"
             // No transactions.
-            + "00".repeat(24),
+            + "00".repeat(24)
+            // The log knows all its producers.
+            + "00",
         hex(bytes.flip()));
   }
 

@@ -1,22 +1,22 @@
 package io.tidemark.internal.log;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNull;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogFixtures.InMemoryLog;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.log.producer.ProducerStates.Completeness;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -235,18 +235,30 @@ class RetentionTest {
   void snapshots_record_that_producers_may_be_unknown_only_if_the_replica_skipped_batches() {
     append(10);
     log.add(new LogStartAdvanced(1));
-    assertFalse(fromSnapshot().producers().earlier().mayInclude(5));
+    assertEquals(Completeness.COMPLETE, fromSnapshot().producers().completeness());
     log.add(new LogRestarted(7));
-    append(20);
-    assertTrue(fromSnapshot().producers().earlier().mayInclude(5));
+    assertEquals(Completeness.AWAITS_LEADER, fromSnapshot().producers().completeness());
     log.add(new LogRestarted(0));
-    assertFalse(fromSnapshot().producers().earlier().mayInclude(5));
+    assertEquals(Completeness.COMPLETE, fromSnapshot().producers().completeness());
     log.add(
         new LogRestarted(
             /* startOffset= */ 0, /* cleanedHighWatermark= */ 3, /* tombstonesRemovedBelow= */ 0));
-    assertTrue(fromSnapshot().producers().earlier().mayInclude(5));
-    log.add(new LogEvent.ProducersLearned(EarlierProducers.of(List.of(6L, 4L))));
-    assertEquals(new EarlierProducers(true, List.of(4L, 6L)), fromSnapshot().producers().earlier());
+    assertEquals(Completeness.AWAITS_LEADER, fromSnapshot().producers().completeness());
+  }
+
+  @Test
+  void the_producers_that_the_leader_has_supplied_survive_event_and_snapshot_serialization() {
+    var batch = new ProducerStates.Batch((short) 1, 2, 3, 5, 6);
+    var learned = ProducerStates.of(Map.of(4L, List.of(batch))).with(Completeness.INCOMPLETE);
+    LogEvent event = new LogEvent.ProducersLearned(learned);
+    ByteBuffer bytes = ByteBuffer.allocate(LogEventCodec.sizeOf(event));
+    LogEventCodec.encode(event, bytes);
+
+    log.add(new LogRestarted(7));
+    log.add(LogEventCodec.decode(bytes.flip()));
+
+    assertEquals(learned, fromSnapshot().producers());
+    assertEquals(Completeness.INCOMPLETE, fromSnapshot().producers().completeness());
   }
 
   @Test

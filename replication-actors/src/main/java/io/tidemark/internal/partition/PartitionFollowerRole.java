@@ -8,7 +8,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.partition.model.ReplicaInput;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
@@ -144,8 +144,8 @@ final class PartitionFollowerRole implements ReplicaRole.Active {
       follower.handleFetchResponse(requestId, fetched, step);
     } else if (response instanceof OffsetsForLeaderEpochResponse epochOffsets) {
       follower.handleOffsetsForLeaderEpochResponse(requestId, epochOffsets, step);
-    } else if (response instanceof FetchProducerIdsResponse producerIds) {
-      follower.handleProducerIdsResponse(requestId, producerIds, step);
+    } else if (response instanceof FetchProducersResponse producers) {
+      follower.handleProducersResponse(requestId, producers, step);
     } else if (!ReplicaRole.isRequestedByAnyRole(response)) {
       throw new IllegalArgumentException("unexpected answer " + response);
     }

@@ -27,7 +27,7 @@ import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
 import io.tidemark.internal.protocol.replica.DescribeProducersRequest;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
+import io.tidemark.internal.protocol.replica.FetchProducersRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.Fetcher;
@@ -179,8 +179,8 @@ public final class PartitionLeaderRole implements ReplicaRole.Active {
       handleProduce(received, produce, step);
     } else if (request instanceof OffsetsForLeaderEpochRequest epochOffsets) {
       leader.handleOffsetsForLeaderEpoch(received.token(), epochOffsets, step);
-    } else if (request instanceof FetchProducerIdsRequest producerIds) {
-      leader.handleFetchProducerIds(received.token(), producerIds, step);
+    } else if (request instanceof FetchProducersRequest producers) {
+      leader.handleFetchProducers(received.token(), producers, step);
     } else if (request instanceof PushHighWatermarkRequest) {
       pushHighWatermarkFor(received, step);
       step.respond(received.token(), new PushHighWatermarkResponse(ErrorCode.NONE));

@@ -3,7 +3,7 @@ package io.tidemark.internal.partition;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
@@ -66,7 +66,7 @@ sealed interface ReplicaRole {
   static boolean isRequestedByAnyRole(ReplicaResponse response) {
     return response instanceof FetchResponse
         || response instanceof OffsetsForLeaderEpochResponse
-        || response instanceof FetchProducerIdsResponse
+        || response instanceof FetchProducersResponse
         || response instanceof ConfirmEpochResponse
         || response instanceof WakeFollowerResponse
         || response instanceof TransactionResponse;

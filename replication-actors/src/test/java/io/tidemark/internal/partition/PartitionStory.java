@@ -2,10 +2,11 @@ package io.tidemark.internal.partition;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.producer.EpochsAndProducersCodec;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.metadata.PartitionState;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.protocol.replica.FetchProducersRequest;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
@@ -134,7 +135,7 @@ public final class PartitionStory implements Story {
   private static String describe(ReplicaRequest<?> request) {
     if (request instanceof WakeFollowerRequest) {
       return "wake up";
-    } else if (request instanceof FetchProducerIdsRequest) {
+    } else if (request instanceof FetchProducersRequest) {
       return "which producers wrote before the log's start?";
     } else if (request instanceof OffsetsForLeaderEpochRequest received) {
       return "where does epoch " + received.epoch() + " end?";
@@ -147,8 +148,9 @@ public final class PartitionStory implements Story {
       return response.error().toString();
     } else if (response instanceof WakeFollowerResponse) {
       return "awake";
-    } else if (response instanceof FetchProducerIdsResponse found) {
-      return found.producers().areKnown() ? "producers " + found.producers().ids() : "unknown";
+    } else if (response instanceof FetchProducersResponse found) {
+      return "producers "
+          + EpochsAndProducersCodec.decode(found.producers().duplicate()).asMap().keySet();
     } else if (response instanceof OffsetsForLeaderEpochResponse end) {
       return end.epoch() < 0 ? "none" : "epoch " + end.epoch() + " ends at " + end.endOffset();
     }

@@ -9,7 +9,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.Fetcher;
@@ -34,7 +34,7 @@ final class CoverageRecorder {
   private static final String[] EPOCH_END = names("epoch-end-");
   private static final String[] CONFIRM_EPOCH = names("confirm-epoch-");
   private static final String[] WAKE_FOLLOWER = names("wake-follower-");
-  private static final String[] PRODUCER_IDS = names("producer-ids-");
+  private static final String[] PRODUCERS = names("fetch-producers-");
   private static final String[] PRODUCE = names("produce-");
   private static final String[] LIST = names("list-offsets-");
   private static final String[] DELETE = names("delete-records-");
@@ -117,8 +117,8 @@ final class CoverageRecorder {
       coverage.count(CONFIRM_EPOCH[confirmation.error().ordinal()]);
     } else if (response instanceof WakeFollowerResponse wakeUp) {
       coverage.count(WAKE_FOLLOWER[wakeUp.error().ordinal()]);
-    } else if (response instanceof FetchProducerIdsResponse producerIds) {
-      coverage.count(PRODUCER_IDS[producerIds.error().ordinal()]);
+    } else if (response instanceof FetchProducersResponse producers) {
+      coverage.count(PRODUCERS[producers.error().ordinal()]);
     } else if (response instanceof ListOffsetsResponse list) {
       coverage.count(LIST[list.error().ordinal()]);
     } else if (response instanceof DeleteRecordsResponse deletion) {

@@ -92,7 +92,7 @@ final class LogEventDescriber {
     } else if (event instanceof HighWatermarkCheckpointed e) {
       withKind("high-watermark-checkpointed").withField("highWatermark", e.highWatermark());
     } else if (event instanceof LogEvent.ProducersLearned e) {
-      withKind("producers-learned").withField("producers", e.earlier().ids().size());
+      withKind("producers-learned").withField("producers", e.producers().asMap().size());
     } else if (event instanceof LogEvent.ProducersAged e) {
       withKind(e.expiresIdleProducers() ? "producers-expired" : "producers-aged")
           .withField("highWatermark", e.highWatermark());

@@ -3,7 +3,6 @@ package io.tidemark.internal.inspect;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.CompactionHistory;
 import io.tidemark.internal.log.ErasureProgress;
@@ -20,6 +19,7 @@ import io.tidemark.internal.log.LogEvent.SnapshotTaken;
 import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.QuorumLogSnapshot;
+import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.storage.segment.StoredEntry;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -53,7 +53,7 @@ class LogEventDescriberTest {
           new LogEvent.CompactionRecorded(0, CompactionHistory.Scan.NONE, ErasureProgress.NONE),
           new LogEvent.BatchesCompacted(
               new BatchesAppended(ByteBuffer.allocate(0), 8).content(), 8, null),
-          new LogEvent.ProducersLearned(EarlierProducers.NONE),
+          new LogEvent.ProducersLearned(ProducerStates.EMPTY),
           new LogEvent.ProducersAged(1, true));
 
   private static InspectedEntry entry(LogEvent event) {

@@ -1,7 +1,6 @@
 package io.tidemark.internal.wire;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.codec.CborCodec;
 import io.tidemark.internal.protocol.replica.BackupRequest;
@@ -15,8 +14,8 @@ import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
 import io.tidemark.internal.protocol.replica.DescribeProducersRequest;
 import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.protocol.replica.FetchProducersRequest;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
@@ -104,15 +103,11 @@ record WireCodec<T>(
               WireFormat::readConfirmEpochResponse),
           ofPartitionAndEpoch('G', WakeFollowerRequest.class, WakeFollowerRequest::new),
           ofErrorCode('g', WakeFollowerResponse.class, WakeFollowerResponse::new),
-          ofPartitionAndEpoch('I', FetchProducerIdsRequest.class, FetchProducerIdsRequest::new),
-          ofErrorCode(
-                  'i',
-                  FetchProducerIdsResponse.class,
-                  error -> new FetchProducerIdsResponse(error, EarlierProducers.UNKNOWN))
+          of('I', FetchProducersRequest.class, WireFormat::write, WireFormat::readFetchProducers),
+          ofErrorCode('i', FetchProducersResponse.class, FetchProducersResponse::failed)
               .withPayload(
-                  it -> it.producers().encode(),
-                  (it, tail) ->
-                      new FetchProducerIdsResponse(it.error(), EarlierProducers.decode(tail))),
+                  FetchProducersResponse::producers,
+                  (it, producers) -> new FetchProducersResponse(it.error(), producers)),
           of(
               'H',
               PushHighWatermarkRequest.class,

@@ -12,11 +12,10 @@ import akka.actor.typed.javadsl.Adapter;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.AbortedTransaction;
@@ -49,7 +48,7 @@ class WireSerializerTest {
 
   /** The manifests of the messages whose fields are followed by records or another payload. */
   private static final List<String> MANIFESTS_WITH_TRAILING_PAYLOAD =
-      List.of("f", "P", "s", "T", "t", "M", "R", "r", "w", "C", "c", "b");
+      List.of("f", "P", "s", "T", "t", "M", "R", "r", "w", "C", "c", "b", "i");
 
   private static ActorTestKit kit;
   private static WireSerializer serializer;
@@ -165,9 +164,8 @@ class WireSerializerTest {
         new ReplicaMessage.Ask(20, follower.withFetcher(catchingUp), probe.ref().narrow()),
         new ReplicaMessage.Ask(21, follower.withFetcher(consumer), probe.ref().narrow()),
         new ReplicaMessage.Reply(
-            22, new FetchProducerIdsResponse(ErrorCode.NONE, EarlierProducers.of(List.of(9L, 5L)))),
-        new ReplicaMessage.Reply(
-            23, FetchProducerIdsResponse.failed(ErrorCode.FENCED_LEADER_EPOCH)),
+            22, new FetchProducersResponse(ErrorCode.NONE, ByteBuffer.wrap(new byte[] {9, 5}))),
+        new ReplicaMessage.Reply(23, FetchProducersResponse.failed(ErrorCode.FENCED_LEADER_EPOCH)),
         new ReplicaMessage.Reply(24, new ConfirmEpochResponse(ErrorCode.NONE, 1, 2)),
         new ReplicaMessage.Ask(
             9,

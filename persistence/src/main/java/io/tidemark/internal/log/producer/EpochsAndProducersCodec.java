@@ -2,6 +2,7 @@ package io.tidemark.internal.log.producer;
 
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.log.producer.ProducerStates.Batch;
+import io.tidemark.internal.log.producer.ProducerStates.Completeness;
 import io.tidemark.internal.record.encoding.ExtensibleFields;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -14,6 +15,10 @@ import java.util.Map;
  * state contain both, and the trailers of uploaded objects contain the producers.
  */
 public final class EpochsAndProducersCodec {
+  /** A value's index in this list is its stored byte. */
+  private static final List<Completeness> COMPLETENESS_CODES =
+      List.of(Completeness.COMPLETE, Completeness.INCOMPLETE, Completeness.AWAITS_LEADER);
+
   private EpochsAndProducersCodec() {}
 
   /**
@@ -73,6 +78,28 @@ public final class EpochsAndProducersCodec {
       producers.put(in.getLong(), ExtensibleFields.read(in, EpochsAndProducersCodec::getBatches));
     }
     return ProducerStates.of(producers);
+  }
+
+  /** Encodes the producers' batches and their completeness, which a leader sends to a follower. */
+  public static ByteBuffer encode(ProducerStates producers) {
+    ByteBuffer out = ByteBuffer.allocate(sizeOf(producers) + 1);
+    put(out, producers);
+    return putCompleteness(out, producers).flip();
+  }
+
+  public static ProducerStates decode(ByteBuffer in) {
+    return getProducers(in).with(getCompleteness(in));
+  }
+
+  public static ByteBuffer putCompleteness(ByteBuffer out, ProducerStates producers) {
+    return out.put((byte) COMPLETENESS_CODES.indexOf(producers.completeness()));
+  }
+
+  public static Completeness getCompleteness(ByteBuffer in) {
+    int code = Byte.toUnsignedInt(in.get());
+    return code < COMPLETENESS_CODES.size()
+        ? COMPLETENESS_CODES.get(code)
+        : Completeness.INCOMPLETE;
   }
 
   private static List<Batch> getBatches(ByteBuffer in) {

@@ -1,13 +1,11 @@
 package io.tidemark.internal.log.producer;
 
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.record.ProducerIds;
 import io.tidemark.internal.record.RecordBatch;
 import java.util.ArrayList;
-import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
@@ -33,7 +31,7 @@ public final class ProducerStates {
    * The maximum number of producers. At this limit, {@link ProducerIds#selectForEviction} evicts a
    * hundredth of the producers that no transaction needs, so at least 10,000 remain.
    */
-  static final int MAX_PRODUCERS = EarlierProducers.MAX_IDS;
+  static final int MAX_PRODUCERS = 10_100;
 
   /**
    * How long a producer must be idle before it can expire. This matches the longest delivery
@@ -60,16 +58,25 @@ public final class ProducerStates {
     record Fenced(short currentEpoch) implements Verdict {}
   }
 
+  /** Whether a log knows every producer that has written to its partition. */
+  public enum Completeness {
+    COMPLETE,
+    /** Producers were forgotten, so an unknown producer may have written before. */
+    INCOMPLETE,
+    /** The log has skipped batches, and its follower must ask the leader for their producers. */
+    AWAITS_LEADER
+  }
+
   public static final ProducerStates EMPTY =
       new ProducerStates(
-          HashTreePMap.empty(), LogTransactions.NONE, EarlierProducers.NONE, List.of());
+          HashTreePMap.empty(), LogTransactions.NONE, Completeness.COMPLETE, List.of());
   private static final Verdict ACCEPT = new Verdict.Accept();
 
   private final PMap<Long, List<Batch>> producers;
 
   private final LogTransactions transactions;
 
-  private final EarlierProducers earlier;
+  private final Completeness completeness;
 
   /**
    * The high watermark at the end of each of the last 24 hours that this replica has run, oldest
@@ -80,17 +87,17 @@ public final class ProducerStates {
   private ProducerStates(
       PMap<Long, List<Batch>> producers,
       LogTransactions transactions,
-      EarlierProducers earlier,
+      Completeness completeness,
       List<Long> hourlyHighWatermarks) {
     this.hourlyHighWatermarks = hourlyHighWatermarks;
-    this.earlier = earlier;
+    this.completeness = completeness;
     this.transactions = transactions;
     this.producers = producers;
   }
 
-  static ProducerStates of(Map<Long, List<Batch>> producers) {
+  public static ProducerStates of(Map<Long, List<Batch>> producers) {
     return new ProducerStates(
-        HashTreePMap.from(producers), LogTransactions.NONE, EarlierProducers.NONE, List.of());
+        HashTreePMap.from(producers), LogTransactions.NONE, Completeness.COMPLETE, List.of());
   }
 
   public LogTransactions transactions() {
@@ -98,18 +105,15 @@ public final class ProducerStates {
   }
 
   public ProducerStates with(LogTransactions replacement) {
-    return new ProducerStates(producers, replacement, earlier, hourlyHighWatermarks);
+    return new ProducerStates(producers, replacement, completeness, hourlyHighWatermarks);
   }
 
-  /**
-   * Returns what is known about producers whose batches this replica does not have. That can differ
-   * between replicas, so {@link #equals} ignores it.
-   */
-  public EarlierProducers earlier() {
-    return earlier;
+  /** This can differ between replicas, so {@link #equals} ignores it. */
+  public Completeness completeness() {
+    return completeness;
   }
 
-  public ProducerStates with(EarlierProducers replacement) {
+  public ProducerStates with(Completeness replacement) {
     return new ProducerStates(producers, transactions, replacement, hourlyHighWatermarks);
   }
 
@@ -122,7 +126,7 @@ public final class ProducerStates {
   }
 
   public ProducerStates withHourlyHighWatermarks(List<Long> highWatermarks) {
-    return new ProducerStates(producers, transactions, earlier, List.copyOf(highWatermarks));
+    return new ProducerStates(producers, transactions, completeness, List.copyOf(highWatermarks));
   }
 
   /**
@@ -155,7 +159,7 @@ public final class ProducerStates {
     return new ProducerStates(
         producers.minusAll(idleIds),
         transactions.withoutMarkersOf(idleIds),
-        EarlierProducers.UNKNOWN,
+        Completeness.INCOMPLETE,
         hourlyHighWatermarks);
   }
 
@@ -166,19 +170,19 @@ public final class ProducerStates {
   }
 
   /**
-   * Returns the IDs of all producers that have written below the high watermark, or a value that
-   * says that they are unknown. The leader sends them to a follower that could not fetch the oldest
-   * batches.
+   * Returns the known batches that end below the offset, without any transactions.
+   *
+   * @param afterProducerId only producers with higher IDs are included, the lowest first
    */
-  public EarlierProducers committedProducerIds(long highWatermark) {
-    Set<Long> ids = new HashSet<>(earlier.ids());
-    producers.forEach(
-        (id, batches) -> {
-          if (batches.get(0).baseOffset() < highWatermark) {
-            ids.add(id);
-          }
-        });
-    return earlier.areKnown() ? EarlierProducers.of(ids) : earlier;
+  public ProducerStates batchesBelow(long offset, long afterProducerId, int maxProducers) {
+    return of(producers.entrySet().stream()
+            .filter(
+                it -> it.getKey() > afterProducerId && it.getValue().get(0).lastOffset() < offset)
+            .sorted(Map.Entry.comparingByKey())
+            .limit(maxProducers)
+            .collect(Collectors.toMap(Map.Entry::getKey, Map.Entry::getValue)))
+        .truncateFromEnd(offset)
+        .with(completeness == Completeness.COMPLETE ? completeness : Completeness.INCOMPLETE);
   }
 
   /**
@@ -269,10 +273,12 @@ public final class ProducerStates {
     if (recentBatches.isEmpty() && producers.size() >= MAX_PRODUCERS) {
       keptProducers = keptProducers.minusAll(producersToEvict());
     }
+    boolean isComplete =
+        completeness == Completeness.COMPLETE && keptProducers.size() == producers.size();
     return new ProducerStates(
         keptProducers.plus(batch.producerId(), List.of(newBatches)),
         newTransactions,
-        keptProducers.size() < producers.size() ? EarlierProducers.UNKNOWN : earlier,
+        isComplete ? Completeness.COMPLETE : Completeness.INCOMPLETE,
         hourlyHighWatermarks);
   }
 
@@ -291,7 +297,7 @@ public final class ProducerStates {
     return new ProducerStates(
         kept,
         transactions.truncateFromEnd(endOffset),
-        earlier,
+        completeness,
         hourlyHighWatermarks.stream()
             .map(highWatermark -> Math.min(highWatermark, endOffset))
             .toList());

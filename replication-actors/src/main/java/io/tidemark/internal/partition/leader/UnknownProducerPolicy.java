@@ -2,9 +2,9 @@ package io.tidemark.internal.partition.leader;
 
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.log.producer.ProducerStates.Completeness;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.record.CorruptRecordException;
@@ -62,7 +62,7 @@ public final class UnknownProducerPolicy {
   public void recordRejection(ReplicaRequest<?> request, @Nullable LogState log, long now) {
     if (request instanceof ProduceRequest produce
         && log != null
-        && !log.producers().earlier().equals(EarlierProducers.NONE)) {
+        && log.producers().completeness() != Completeness.COMPLETE) {
       try {
         recordRejection(
             RecordBatch.at(produce.batches(), produce.batches().position()), log.producers(), now);
@@ -94,7 +94,7 @@ public final class UnknownProducerPolicy {
     Rejection lowest = lowestRejected.get(batch.producerId());
     if (batch.baseSequence() == 0
         || (lowest != null && lowest.sequence() == batch.baseSequence())
-        || (producers.earlier().mayInclude(batch.producerId())
+        || (producers.completeness() != Completeness.COMPLETE
             && (lowest == null || lowest.isExpired(now)))) {
       lowestRejected.remove(batch.producerId());
       return true;

@@ -7,7 +7,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
+import io.tidemark.internal.protocol.replica.FetchProducersRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
@@ -38,7 +38,8 @@ class NodeOnlyRequestsTest {
     return Stream.of(
         new ConfirmEpochRequest(PARTITION, EPOCH),
         new WakeFollowerRequest(PARTITION, EPOCH),
-        new FetchProducerIdsRequest(PARTITION, EPOCH),
+        new FetchProducersRequest(
+            PARTITION, EPOCH, /* logStartOffset= */ 1, /* afterProducerId= */ -1),
         new PushHighWatermarkRequest(PARTITION),
         fetchOfFollower(2),
         fetchOfFollower(-1));

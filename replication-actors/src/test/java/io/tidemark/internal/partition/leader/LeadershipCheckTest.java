@@ -10,7 +10,7 @@ import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
@@ -274,7 +274,7 @@ class LeadershipCheckTest {
         List.of(
             ConfirmEpochResponse.failed(error),
             new WakeFollowerResponse(error),
-            FetchProducerIdsResponse.failed(error),
+            FetchProducersResponse.failed(error),
             OffsetsForLeaderEpochResponse.failed(error))) {
       for (int replica : List.of(A, B)) {
         assertEquals(

@@ -8,11 +8,14 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.partition.ScenarioReplica;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.partition.model.ReplicaMemoryAccount;
+import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import java.nio.ByteBuffer;
@@ -230,6 +233,56 @@ class PendingProducesTest {
 
     assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, scenario.errorOf(overtaking));
     assertEquals(1, offsetOf(next));
+  }
+
+  /** 1,000 producers fill two pages of the leader's response exactly, and 1,001 begin a third. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 1_000, 1_001})
+  void a_replica_that_caught_up_after_a_record_deletion_recognizes_the_retries_of_deleted_batches(
+      int producers) {
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
+    scenario.runUntilIdle();
+    for (int id = 0; id < producers; id++) {
+      writeFirstBatch(A, id);
+    }
+    scenario.deleteBefore(A, producers);
+    scenario.runUntilIdle();
+    scenario.restart(B);
+    scenario.settle();
+    scenario.elect(B, /* leaderEpoch= */ 2, B);
+    scenario.runUntilIdle();
+
+    for (int id = 0; id < producers; id++) {
+      assertEquals(id, offsetOf(writeFirstBatch(B, id)));
+    }
+    assertEquals(producers, scenario.replica(B).endOffset());
+  }
+
+  private long writeFirstBatch(int leader, long producerId) {
+    long write =
+        scenario.produce(
+            leader,
+            Acks.LEADER,
+            idempotentBatch(producerId, /* producerEpoch= */ 0, /* sequence= */ 0, "m"));
+    scenario.runUntilIdle();
+    return write;
+  }
+
+  @Test
+  void an_in_sync_replica_that_is_elected_right_after_restarting_its_log_recognizes_a_retry() {
+    scenario = new ReplicaScenario(A, B).minInsync(1);
+    var batch = idempotentBatch(PRODUCER, /* producerEpoch= */ 0, /* sequence= */ 0, "m");
+    var stored = ParsedBatches.assignOffsets(RecordBatches.parse(batch), 0, /* leaderEpoch= */ 0);
+    scenario
+        .replica(A)
+        .with(
+            new LogEvent.BatchesAppended(RecordBatches.join(stored.list()), /* highWatermark= */ 0))
+        .with(new LogEvent.LogRestarted(1));
+    scenario.pauseController();
+    scenario.elect(A, /* leaderEpoch= */ 1, A);
+    scenario.runUntilIdle();
+
+    assertEquals(0, offsetOf(writeFirstBatch(A, PRODUCER)));
   }
 
   @Test

@@ -13,8 +13,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.log.producer.ProducerStates.Completeness;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.TimestampRules;
@@ -81,7 +82,8 @@ class ProduceAdmissionTest {
   }
 
   private void leadWithUnknownEarlierProducers() {
-    fixture.write(new LogEvent.ProducersLearned(EarlierProducers.UNKNOWN));
+    fixture.write(
+        new LogEvent.ProducersLearned(ProducerStates.EMPTY.with(Completeness.INCOMPLETE)));
     produces = producesWithRoomFor(/* batches= */ 2);
   }
 

@@ -4,10 +4,10 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.log.producer.ProducerStates.Completeness;
 import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.record.RecordBatch;
 import java.util.stream.LongStream;
@@ -55,7 +55,10 @@ class UnknownProducerPolicyTest {
   @Test
   void a_rejected_batch_blocks_the_next_batch_for_ten_seconds_after_its_last_rejection() {
     producers =
-        LogState.EMPTY.apply(new LogEvent.ProducersLearned(EarlierProducers.UNKNOWN)).producers();
+        LogState.EMPTY
+            .apply(
+                new LogEvent.ProducersLearned(ProducerStates.EMPTY.with(Completeness.INCOMPLETE)))
+            .producers();
     rejectFirstBatchOf(PRODUCER);
     now += EXPIRY_NANOS / 2;
     rejectFirstBatchOf(PRODUCER);

@@ -9,7 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.partition.ScenarioReplica;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
@@ -137,8 +137,8 @@ final class FollowerCoreFixture {
     core.handleOffsetsForLeaderEpochResponse(lastRequestId(), response, step());
   }
 
-  void respond(FetchProducerIdsResponse response) {
-    core.handleProducerIdsResponse(lastRequestId(), response, step());
+  void respond(FetchProducersResponse response) {
+    core.handleProducersResponse(lastRequestId(), response, step());
   }
 
   void respondTo(long requestId, FetchResponse response) {

@@ -13,11 +13,12 @@ import static io.tidemark.internal.time.Deadlines.NEVER;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.format.EarlierProducers;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogState;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsResponse;
+import io.tidemark.internal.log.producer.EpochsAndProducersCodec;
+import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
@@ -79,19 +80,21 @@ class FollowerCoreTest {
   }
 
   @Test
-  void a_failed_request_for_producer_ids_is_followed_by_a_backoff() {
-    FollowerCoreFixture restarted = followerThatRequestsProducerIds();
+  void a_failed_request_for_producers_is_followed_by_a_backoff() {
+    FollowerCoreFixture restarted = followerThatRequestsProducers();
 
-    restarted.respond(FetchProducerIdsResponse.failed(ErrorCode.UNKNOWN_LEADER_EPOCH));
+    restarted.respond(FetchProducersResponse.failed(ErrorCode.UNKNOWN_LEADER_EPOCH));
 
     assertThat(restarted.core.nextDeadline()).isEqualTo(restarted.now() + BACKOFF_NANOS);
   }
 
   @Test
-  void a_request_for_producer_ids_is_no_longer_outstanding_while_its_result_is_written() {
-    FollowerCoreFixture restarted = followerThatRequestsProducerIds();
+  void a_request_for_producers_is_no_longer_outstanding_while_its_result_is_written() {
+    FollowerCoreFixture restarted = followerThatRequestsProducers();
 
-    restarted.respond(new FetchProducerIdsResponse(ErrorCode.NONE, EarlierProducers.NONE));
+    restarted.respond(
+        new FetchProducersResponse(
+            ErrorCode.NONE, EpochsAndProducersCodec.encode(ProducerStates.EMPTY)));
 
     assertThat(restarted.writer.isBusy()).isTrue();
     assertThat(restarted.core.awaits(restarted.lastRequestId())).isFalse();
@@ -108,7 +111,7 @@ class FollowerCoreTest {
     assertThat(deleting.core.highWatermark()).isEqualTo(FIRST_BATCH_END);
   }
 
-  private static FollowerCoreFixture followerThatRequestsProducerIds() {
+  private static FollowerCoreFixture followerThatRequestsProducers() {
     return new FollowerCoreFixture(LogState.EMPTY.apply(new LogRestarted(LOG_END)))
         .startOutOfSync();
   }

@@ -19,7 +19,7 @@ import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.partition.ScenarioBatches;
-import io.tidemark.internal.protocol.replica.FetchProducerIdsRequest;
+import io.tidemark.internal.protocol.replica.FetchProducersRequest;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.Fetcher;
@@ -89,8 +89,11 @@ class LeaderCoreTest {
 
   @Test
   void a_request_for_producer_ids_from_an_older_leader_epoch_is_fenced() {
-    leader.core.handleFetchProducerIds(
-        TOKEN, new FetchProducerIdsRequest(PARTITION, OLD_EPOCH), leader.step());
+    leader.core.handleFetchProducers(
+        TOKEN,
+        new FetchProducersRequest(
+            PARTITION, OLD_EPOCH, /* logStartOffset= */ 1, /* afterProducerId= */ -1),
+        leader.step());
 
     assertThat(leader.response().error()).isEqualTo(ErrorCode.FENCED_LEADER_EPOCH);
   }

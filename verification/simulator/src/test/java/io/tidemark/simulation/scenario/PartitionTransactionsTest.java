@@ -378,7 +378,10 @@ class PartitionTransactionsTest {
     old.start();
     scenario.settle();
 
-    assertEquals(ProducerStates.EMPTY, scenario.log(old).producers());
+    // It has the leader's batches without the lost one, and no open transaction.
+    assertEquals(
+        ProducerStates.of(scenario.log(scenario.leader()).producers().asMap()),
+        scenario.log(old).producers());
   }
 
   @Test

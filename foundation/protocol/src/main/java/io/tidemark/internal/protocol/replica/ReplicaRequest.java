@@ -20,7 +20,7 @@ public sealed interface ReplicaRequest<A extends ReplicaResponse> extends Reques
         OffsetsForLeaderEpochRequest,
         ConfirmEpochRequest,
         WakeFollowerRequest,
-        FetchProducerIdsRequest,
+        FetchProducersRequest,
         PushHighWatermarkRequest,
         ListOffsetsRequest,
         DeleteRecordsRequest,

@@ -9,7 +9,7 @@ public sealed interface ReplicaResponse extends Response
         OffsetsForLeaderEpochResponse,
         ConfirmEpochResponse,
         WakeFollowerResponse,
-        FetchProducerIdsResponse,
+        FetchProducersResponse,
         PushHighWatermarkResponse,
         ListOffsetsResponse,
         DeleteRecordsResponse,
