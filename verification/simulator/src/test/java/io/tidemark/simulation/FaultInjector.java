@@ -65,6 +65,9 @@ final class FaultInjector {
         return faults.partitions().compaction.divergeCompactedLog(salt);
       }
       case LATE_PROPOSAL -> faults.partitions().armLateProposal(salt);
+      case DEPOSE_PROPOSING_LEADER -> {
+        return faults.partitions().deposeLeaderAtItsNextProposal(salt);
+      }
       case OVERRULED_CONTROLLER -> {
         return faults.startFigure8Fault(salt);
       }

@@ -17,8 +17,9 @@ import java.util.List;
 /**
  * Injects faults that target a single simulated partition and need precise timing. It can drop the
  * partition's fetches while the brokers otherwise stay healthy, provoke an unclean election by
- * crashing the last in-sync replica, and deliver a leader's request to change the in-sync replicas
- * a second time after the controller has rejected it.
+ * crashing the last in-sync replica, replace a leader by a follower that it has only proposed for
+ * the in-sync replicas, and deliver a leader's request to change the in-sync replicas a second time
+ * after the controller has rejected it.
  */
 final class PartitionFaults {
   static final int ALL_FOLLOWERS = -1;
@@ -29,6 +30,10 @@ final class PartitionFaults {
   private int stalledFollower;
   private long stalledUntil;
   private SeededRandom lateProposal;
+
+  /** The partition whose leader is deposed when it proposes a second ISR member, or null. */
+  private PartitionId deposedAtProposal;
+
   final CompactionFaults compaction;
 
   PartitionFaults(Simulation sim, FaultScheduler faults) {
@@ -94,12 +99,75 @@ final class PartitionFaults {
   private static void addIfUnclean(
       PartitionId id, PartitionState state, MetadataImage image, List<PartitionId> possible) {
     TopicConfig config = image.topicsById().get(id.topicId()).config();
-    if (config.uncleanLeaderElection()
-        && config.minIsr(state.replicationFactor()) == 1
-        && state.replicas().size() > 1
-        && state.leader() >= 0) {
+    if (config.uncleanLeaderElection() && canCommitWithoutItsFollowers(state, config)) {
       possible.add(id);
     }
+  }
+
+  private static boolean canCommitWithoutItsFollowers(PartitionState state, TopicConfig config) {
+    return config.minIsr(state.replicationFactor()) == 1
+        && state.replicas().size() > 1
+        && state.leader() >= 0;
+  }
+
+  /**
+   * Reports all followers of a partition as dead, so that its leader commits alone and soon
+   * proposes one of them for the ISR again. The controller accepts that proposal and then elects
+   * the follower, while the old leader learns of neither change and still serves its clients.
+   */
+  boolean deposeLeaderAtItsNextProposal(SeededRandom salt) {
+    MetadataImage image = sim.invariants.image();
+    List<PartitionId> possible = new ArrayList<>();
+    image
+        .partitions()
+        .forEach(
+            (id, state) -> {
+              TopicConfig config = image.topicsById().get(id.topicId()).config();
+              if (canCommitWithoutItsFollowers(state, config) && sim.node(state.leader()).isUp()) {
+                possible.add(id);
+              }
+            });
+    if (possible.isEmpty()) {
+      return false;
+    }
+    deposedAtProposal = salt.oneOf(possible);
+    PartitionState state = image.partition(deposedAtProposal);
+    for (int replica : state.isr()) {
+      SimulatedNode follower = sim.node(replica);
+      if (replica != state.leader() && follower.isUp()) {
+        faults.reportDeath(
+            sim.node(state.leader()), follower, follower.broker().core().incarnation());
+      }
+    }
+    return true;
+  }
+
+  /** Returns whether this fault delivers the proposal, and deposes its sender. */
+  boolean maybeDeposeProposer(
+      SimulatedNode controller, AlterPartition proposal, Runnable delivery) {
+    if (!proposal.partition().equals(deposedAtProposal) || faults.isHealed()) {
+      return false;
+    }
+    PartitionState state = sim.invariants.partition(proposal.partition()).state();
+    boolean addsSecondMember =
+        state != null && state.isr().size() == 1 && proposal.isr().size() == 2;
+    if (!addsSecondMember || proposal.leaderId() == controller.id) {
+      return false;
+    }
+    deposedAtProposal = null;
+    sim.coverage.count("deposed-during-proposal");
+    SimulatedNode leader = sim.node(proposal.leaderId());
+    deliverAfter(controller, 0, delivery);
+    leader.after(
+        1,
+        Kind.FAULT,
+        "deposition",
+        () -> {
+          if (!faults.isHealed()) {
+            faults.depose(leader, 1_000 * MS);
+          }
+        });
+    return true;
   }
 
   void armLateProposal(SeededRandom salt) {

@@ -329,9 +329,12 @@ public final class SimulatedBroker {
         };
     List<ControllerRequest.AlterPartition> proposals =
         request instanceof ControllerRequest.AlterPartitions batch ? batch.proposals() : List.of();
-    if (proposals.stream()
-        .anyMatch(it -> sim.faults.partitions().maybeDelayProposal(sim.node(to), it, delivery))) {
-      return;
+    PartitionFaults faults = sim.faults.partitions();
+    for (ControllerRequest.AlterPartition proposal : proposals) {
+      if (faults.maybeDeposeProposer(sim.node(to), proposal, delivery)
+          || faults.maybeDelayProposal(sim.node(to), proposal, delivery)) {
+        return;
+      }
     }
     sim.network.send(node.id, to, request, delivery);
     Runnable echo = () -> sim.network.maybeSendLateDuplicate(node.id, to, request, delivery);

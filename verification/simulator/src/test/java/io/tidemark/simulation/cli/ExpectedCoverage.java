@@ -101,6 +101,7 @@ final class ExpectedCoverage {
     return switch (profile) {
       case MIXED -> Stream.concat(MIXED.stream(), PermanentFault.COVERAGE.stream()).toList();
       case ENDLESS -> PermanentFault.COVERAGE;
+      case AIMED -> List.of("deposed-during-proposal", "proposal-late");
       case HOSTILE -> hostile();
       case REASSIGNMENTS ->
           List.of("hanging-move-abandoned", "fault-shrink-to-dead-replica", "replica-removed");
@@ -125,7 +126,8 @@ final class ExpectedCoverage {
     for (PlannedFault.Kind kind : PlannedFault.Kind.values()) {
       if (!kind.needsCompaction()
           && !kind.needsHealing()
-          && kind != PlannedFault.Kind.WRONG_CLOCK) {
+          && kind != PlannedFault.Kind.WRONG_CLOCK
+          && kind != PlannedFault.Kind.DEPOSE_PROPOSING_LEADER) {
         names.add(kind.counter());
       }
     }

@@ -75,7 +75,8 @@ final class SimulationReport {
     coverage.counts().forEach((name, count) -> out.printf("%12s %s%n", count, name));
     out.printf(
         Locale.ROOT,
-        "%d seeds, %d steps, %d violations, hash %016x, %.1f s, %.1f seeds/s%n",
+        "%s: %d seeds, %d steps, %d violations, hash %016x, %.1f s, %.1f seeds/s%n",
+        CoverageCounters.displayName(options.profile()),
         totals.seeds(),
         totals.steps(),
         totals.violations(),

@@ -147,6 +147,8 @@ class SimulationTest {
             "--seeds 1-2 --replay 3",
             "--seeds",
             "--profile mild",
+            "--all-profiles 1 --profile calm",
+            "--all-profiles 1 --seeds 1-2",
             "--faults 1",
             "--replay 1 --faults x",
             "--replay -1",

@@ -4,14 +4,15 @@ import io.tidemark.simulation.Simulation.FaultFilter;
 import io.tidemark.simulation.cli.SimulatorOptions.UsageException;
 import io.tidemark.simulation.engine.CoverageCounters;
 import io.tidemark.simulation.engine.SeededRandom;
+import io.tidemark.simulation.plan.SimulationProfile;
 import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The entry point of {@code bin/tidemark simulate}, which simulates a range of random seeds,
- * replays one seed, or reduces a failing seed to the faults that matter. It exits with 0 on
- * success, 1 if an invariant was violated, and 2 for invalid arguments.
+ * The entry point of {@code bin/tidemark simulate}, which simulates random seeds of one or all
+ * profiles, replays one seed, or reduces a failing seed to the faults that matter. It exits with 0
+ * on success, 1 if an invariant was violated, and 2 for invalid arguments.
  */
 public final class SimulatorMain {
   private SimulatorMain() {}
@@ -37,9 +38,26 @@ public final class SimulatorMain {
     }
     return switch (options.task()) {
       case RUN -> runSeeds(options, out, err);
+      case RUN_ALL_PROFILES -> runAllProfiles(options, out, err);
       case REPLAY -> replay(options, out);
       case SHRINK -> shrink(options, out);
     };
+  }
+
+  /**
+   * Runs each profile's seeds in this process, which thus warms up only once, until the first
+   * violation.
+   */
+  private static int runAllProfiles(SimulatorOptions options, PrintStream out, PrintStream err) {
+    for (SimulationProfile profile : SimulationProfile.values()) {
+      if (profile.seedsInCi() > 0) {
+        int exitCode = runSeeds(options.ciSeedsOf(profile), out, err);
+        if (exitCode != 0) {
+          return exitCode;
+        }
+      }
+    }
+    return 0;
   }
 
   /** Runs the seeds until the first violation, and returns the exit code. */

@@ -26,13 +26,17 @@ record SimulatorOptions(
 
   enum Task {
     RUN,
+    RUN_ALL_PROFILES,
     REPLAY,
     SHRINK
   }
 
   static final String USAGE =
-      "usage: tidemark simulate [--seeds A-B | --replay SEED | --shrink SEED] [--profile NAME]"
-          + " [--faults none|I,J,…] [--json]";
+      "usage: tidemark simulate [--seeds A-B | --all-profiles SEED | --replay SEED | --shrink SEED]"
+          + " [--profile NAME] [--faults none|I,J,…] [--json]";
+
+  private static final List<String> TASK_OPTIONS =
+      List.of("--seeds", "--all-profiles", "--replay", "--shrink");
 
   private static final BigInteger LARGEST = BigInteger.ONE.shiftLeft(63);
 
@@ -59,15 +63,15 @@ record SimulatorOptions(
         options = options.withJson();
         continue;
       }
-      if (!Set.of("--seeds", "--replay", "--shrink", "--profile", "--faults").contains(name)) {
+      boolean task = TASK_OPTIONS.contains(name);
+      if (!task && !Set.of("--profile", "--faults").contains(name)) {
         throw new UsageException("unknown option '" + name + "'; " + USAGE);
       }
       if (++i == args.size()) {
         throw new UsageException(name + " needs a value; " + USAGE);
       }
-      boolean task = Set.of("--seeds", "--replay", "--shrink").contains(name);
       if (task && tasked) {
-        throw new UsageException(name + ": only one of --seeds, --replay and --shrink");
+        throw new UsageException(name + ": only one of " + String.join(", ", TASK_OPTIONS));
       }
       tasked |= task;
       options = options.with(name, args.get(i));
@@ -78,6 +82,9 @@ record SimulatorOptions(
     if (options.json && options.task != Task.RUN) {
       throw new UsageException("--json goes with --seeds only");
     }
+    if (options.task == Task.RUN_ALL_PROFILES && args.contains("--profile")) {
+      throw new UsageException("--profile does not go with --all-profiles");
+    }
     return options;
   }
 
@@ -86,11 +93,12 @@ record SimulatorOptions(
         System.lineSeparator(),
         USAGE,
         "Runs clusters in virtual time; one seed decides everything.",
-        "  --seeds A-B     each of these, up to the first violation (default: 1-100)",
-        "  --replay SEED   every step of one seed; --faults 0,3 with some of its faults only",
-        "  --shrink SEED   which of its faults a violation needs",
-        "  --profile NAME  " + titles(SimulationProfile.values()) + " (default: mixed)",
-        "  --json          ends with one line of JSON",
+        "  --seeds A-B          each of these, up to the first violation (default: 1-100)",
+        "  --all-profiles SEED  the number of seeds that each profile declares for CI, from this seed on",
+        "  --replay SEED        every step of one seed; --faults 0,3 with some of its faults only",
+        "  --shrink SEED        which of its faults a violation needs",
+        "  --profile NAME       " + titles(SimulationProfile.values()) + " (default: mixed)",
+        "  --json               ends with one line of JSON",
         GroupSimulationCommand.USAGE,
         "Ends with 0, with 1 on a violation, with 2 on wrong arguments.");
   }
@@ -98,6 +106,7 @@ record SimulatorOptions(
   private SimulatorOptions with(String name, String value) throws UsageException {
     return switch (name) {
       case "--seeds" -> range(value);
+      case "--all-profiles" -> of(Task.RUN_ALL_PROFILES, seed(name, value), seed(name, value));
       case "--replay" -> of(Task.REPLAY, seed(name, value), seed(name, value));
       case "--shrink" -> of(Task.SHRINK, seed(name, value), seed(name, value));
       case "--profile" ->
@@ -110,6 +119,11 @@ record SimulatorOptions(
 
   private SimulatorOptions of(Task newTask, long from, long to) {
     return new SimulatorOptions(newTask, from, to, profile, faults, json);
+  }
+
+  /** Returns the part of {@code --all-profiles} that simulates this profile. */
+  SimulatorOptions ciSeedsOf(SimulationProfile part) {
+    return new SimulatorOptions(Task.RUN, first, first + part.seedsInCi() - 1, part, faults, json);
   }
 
   private SimulatorOptions withJson() {

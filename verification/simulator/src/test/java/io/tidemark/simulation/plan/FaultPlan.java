@@ -87,6 +87,7 @@ public final class FaultPlan {
           Kind.LATE_PROPOSAL,
           Kind.LAG_BEFORE_CRASH,
           Kind.DEPOSE_LEADER,
+          Kind.DEPOSE_PROPOSING_LEADER,
           Kind.DAMAGE_LOG);
 
   private static final List<Kind> REASSIGNMENTS =

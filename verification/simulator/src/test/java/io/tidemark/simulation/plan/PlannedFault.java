@@ -31,6 +31,7 @@ public record PlannedFault(int index, long step, Kind kind, long salt) {
     ISOLATE,
     ISOLATE_LEADER,
     DEPOSE_LEADER,
+    DEPOSE_PROPOSING_LEADER,
     ISOLATE_CONTROLLER,
     LAG_BEFORE_CRASH,
     LAST_REPLICA_FAILS,
