@@ -123,4 +123,25 @@ class QuorumLogStateTest {
 
     assertEquals(3, log.lastEpoch());
   }
+
+  @Test
+  void a_log_that_starts_with_a_new_epoch_remembers_the_epoch_of_the_last_deleted_record() {
+    appendRecords(5, /* highWatermark= */ 5);
+    log =
+        log.apply(
+            new BatchesAppended(TestBatch.records(5).at(5).inEpoch(2), /* highWatermark= */ 10));
+
+    log = log.apply(new SnapshotTaken(new QuorumLogSnapshot(8, 2, ONE, ByteBuffer.allocate(1)), 5));
+
+    assertEquals(1, log.quorum().startEpoch());
+  }
+
+  @Test
+  void a_snapshot_raises_the_stored_high_watermark_only_to_the_end_of_the_snapshot() {
+    appendRecords(10, /* highWatermark= */ 0);
+
+    log = log.apply(new SnapshotTaken(new QuorumLogSnapshot(8, 1, ONE, ByteBuffer.allocate(1)), 0));
+
+    assertEquals(8, log.highWatermark());
+  }
 }

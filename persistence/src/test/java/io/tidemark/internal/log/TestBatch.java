@@ -33,7 +33,11 @@ public final class TestBatch {
 
   /** Makes this the batch of an idempotent producer. */
   public TestBatch fromProducer(long producerId, int baseSequence) {
-    builder.setProducer(producerId, /* producerEpoch= */ (short) 0, baseSequence);
+    return fromProducer(producerId, /* producerEpoch= */ 0, baseSequence);
+  }
+
+  public TestBatch fromProducer(long producerId, int producerEpoch, int baseSequence) {
+    builder.setProducer(producerId, (short) producerEpoch, baseSequence);
     return this;
   }
 

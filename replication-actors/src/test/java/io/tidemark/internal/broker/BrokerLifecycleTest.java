@@ -1,6 +1,7 @@
 package io.tidemark.internal.broker;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -8,6 +9,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.BrokerLifecycle.OutgoingRequest;
 import io.tidemark.internal.broker.BrokerLifecycle.Phase;
 import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
@@ -174,5 +176,31 @@ class BrokerLifecycleTest {
     broker.beginShutdown(0);
 
     assertEquals(Phase.SHUT_DOWN, broker.phase());
+  }
+
+  @Test
+  void a_registration_that_is_rejected_as_stale_is_repeated_with_the_losses_that_it_reported() {
+    List<PartitionId> lostLogs = List.of(new PartitionId(new UUID(3, 3), 0));
+    RegisterBroker afterCrash =
+        BrokerFixtures.registration(
+            /* id= */ 1,
+            new UUID(1, 1),
+            new UUID(2, 2),
+            /* clusterId= */ null,
+            "127.0.0.1:1",
+            /* livenessPort= */ 0,
+            /* rack= */ "",
+            /* maxMessageBytes= */ 2 << 20,
+            /* clean= */ false,
+            lostLogs);
+    var restarted = new BrokerLifecycle(afterCrash, new RequestIdGenerator(1));
+    long requestId = restarted.pollRequest(7, 0).orElseThrow().requestId();
+
+    restarted.handleResponse(
+        requestId, new ControllerResponse.Failed(ErrorCode.STALE_BROKER_EPOCH, ""), FRESH, 0);
+
+    RegisterBroker again = (RegisterBroker) restarted.pollRequest(7, 0).orElseThrow().request();
+    assertFalse(again.clean());
+    assertEquals(lostLogs, again.lost());
   }
 }

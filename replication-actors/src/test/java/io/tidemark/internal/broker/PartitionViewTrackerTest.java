@@ -210,4 +210,16 @@ class PartitionViewTrackerTest {
     assertEquals(Map.of(), views.pollViews(older, 0, 5 * PartitionViewTracker.RESEND_NANOS));
     assertEquals(List.of(), views.pollRemovals(older, 0, 5 * PartitionViewTracker.RESEND_NANOS));
   }
+
+  @Test
+  void a_follower_whose_replica_is_offline_is_not_eligible_although_its_broker_is_in_service() {
+    topic();
+
+    apply(
+        new PartitionChanged(
+            PARTITION,
+            partitionOn(1, 2).isr(List.of(1)).offline(List.of(2)).partitionEpoch(1).build()));
+
+    assertFalse(views.pollViews(image, 0, 0).get(PARTITION).peers().get(2).eligible());
+  }
 }

@@ -157,7 +157,7 @@ public final class ControllerFixture {
     return this;
   }
 
-  void holdCommits() {
+  public void holdCommits() {
     commitsAtOnce = false;
   }
 

@@ -351,4 +351,17 @@ class CompactedLogReplicationTest {
     partition.advanceMs(DAY);
     assertEquals(4, partition.log(A).compaction().endOffset());
   }
+
+  @Test
+  void an_uncommitted_record_does_not_make_compaction_remove_the_committed_value_of_its_key() {
+    scenario.elect(A, /* leaderEpoch= */ 1, A, B);
+    scenario.settle();
+    partition.write("a=committed");
+    scenario.isolate(B);
+    partition.write("a=uncommitted");
+
+    partition.compact(A);
+
+    assertThat(partition.records(A)).contains(recordAt(0, "a", "committed"));
+  }
 }

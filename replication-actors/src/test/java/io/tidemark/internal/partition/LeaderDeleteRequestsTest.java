@@ -93,6 +93,18 @@ class LeaderDeleteRequestsTest {
     assertThat(leader.disk.isWriting()).isFalse();
   }
 
+  @Test
+  void a_new_leader_does_not_call_an_offset_out_of_range_that_its_predecessor_may_have_committed() {
+    scenario.isolate(FOLLOWER);
+    scenario.produce(LEADER, Acks.ALL, "c");
+    scenario.elect(LEADER, EPOCH + 1, LEADER, FOLLOWER);
+    scenario.runUntilIdle();
+
+    long deletion = scenario.deleteBefore(LEADER, HIGH_WATERMARK + 1);
+
+    assertThat(scenario.errorOf(deletion)).isEqualTo(ErrorCode.OFFSET_NOT_AVAILABLE);
+  }
+
   private void queueDeletionBehindAppend() {
     scenario.produce(LEADER, Acks.ALL, "c");
     scenario.deleteBefore(LEADER, HIGH_WATERMARK);

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.Acks;
 import io.tidemark.internal.metadata.TopicRestoreState;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.replication.ReplicaEffect;
@@ -62,5 +63,17 @@ class LogEndReportTest {
     assertThat(report.endOffset()).isEqualTo(1);
     assertThat(report.lastEpoch()).isEqualTo(1);
     assertThat(report.partitionEpoch()).isEqualTo(scenario.state().partitionEpoch());
+  }
+
+  @Test
+  void a_log_end_report_names_the_newest_partition_epoch_even_if_older_metadata_arrives_late() {
+    scenario.elect(NO_LEADER, /* leaderEpoch= */ 2);
+    var olderMetadata = new ReplicaInput.ViewChanged(scenario.view(FOLLOWER));
+    scenario.elect(NO_LEADER, /* leaderEpoch= */ 2);
+
+    scenario.input(FOLLOWER, olderMetadata);
+
+    assertThat(scenario.replica(FOLLOWER).core.logEnd().orElseThrow().partitionEpoch())
+        .isEqualTo(scenario.state().partitionEpoch());
   }
 }

@@ -5,6 +5,7 @@ import static io.tidemark.internal.replication.ReplicaScenario.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.Acks;
+import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.partition.model.ReplicaInput;
@@ -149,6 +150,36 @@ class ReplicaLifecycleTest {
     leader.core.close();
 
     assertThat(budget.usedBytes(MemoryCategory.PRODUCERS)).isZero();
+  }
+
+  @Test
+  void a_leader_with_uncommitted_records_checkpoints_its_high_watermark_and_not_its_log_end() {
+    leader.withBatch("committed").withBatch("uncommitted");
+    scenario.isolate(FOLLOWER);
+    electLeader();
+    scenario.fetchAs(FOLLOWER, LEADER, /* offset= */ 1, /* lastEpoch= */ 0);
+
+    scenario.advanceMs(CHECKPOINT_INTERVAL_MS);
+    scenario.runUntilIdle();
+
+    assertThat(leader.disk.state().highWatermark()).isEqualTo(1);
+  }
+
+  @Test
+  void a_new_leader_counts_all_records_as_committed_on_which_the_compaction_of_its_log_relied() {
+    leader
+        .with(
+            new LogEvent.LogRestarted(
+                /* startOffset= */ 0,
+                /* cleanedHighWatermark= */ 2,
+                /* tombstonesRemovedBelow= */ 0))
+        .withBatchUpTo(2)
+        .withBatchUpTo(3);
+    scenario.isolate(FOLLOWER);
+
+    electLeader();
+
+    assertThat(leader.highWatermark()).isEqualTo(2);
   }
 
   private static ReplicaNotice.ReplicaFailed failureOf(ScenarioReplica replica) {

@@ -6,7 +6,7 @@ import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 /** Topic settings that several scenarios share. */
 public final class ScenarioTopics {
   /** An internal topic without retention limits, whose leader pushes records to its followers. */
-  static final ReplicaTopicConfig INTERNAL =
+  public static final ReplicaTopicConfig INTERNAL =
       new ReplicaTopicConfig(
           /* minInsyncReplicas= */ 1,
           /* maxBatchBytes= */ 1 << 20,

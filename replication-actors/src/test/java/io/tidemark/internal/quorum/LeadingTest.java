@@ -7,6 +7,8 @@ import static io.tidemark.internal.quorum.LoneMember.knewLeader;
 import static io.tidemark.internal.quorum.LoneMember.preVoteGrantedBy;
 import static io.tidemark.internal.quorum.LoneMember.records;
 import static io.tidemark.internal.quorum.LoneMember.voteGrantedBy;
+import static io.tidemark.internal.quorum.QuorumFixtures.activeLeader;
+import static io.tidemark.internal.quorum.QuorumFixtures.elect;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -242,5 +244,44 @@ class LeadingTest {
                 /* maxWaitMs= */ 0,
                 /* maxBytes= */ 1)));
     assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, leader.responses(FetchResponse.class).get(0).error());
+  }
+
+  @Test
+  void the_first_record_of_an_epoch_does_not_store_the_records_before_it_as_committed() {
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(/* epoch= */ 0, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 2));
+
+    elect(member.advanceMs(1_000));
+
+    assertEquals(6, member.disk.state().endOffset());
+    assertEquals(2, member.disk.state().highWatermark());
+  }
+
+  @Test
+  void an_append_does_not_store_the_uncommitted_records_before_it_as_committed() {
+    LoneMember leader = activeLeader().handle(append(1, 1)).handle(append(1, 1));
+
+    assertEquals(1, leader.disk.state().highWatermark());
+  }
+
+  @Test
+  void an_append_that_waited_for_the_disk_does_not_store_the_previous_write_as_committed() {
+    LoneMember leader = activeLeader();
+    leader.flushesAtOnce = false;
+
+    leader.handle(append(1, 1)).handle(append(1, 1)).flush().flush();
+
+    assertEquals(1, leader.disk.state().highWatermark());
+  }
+
+  @Test
+  void
+      the_records_of_a_new_controller_begin_after_all_appended_records_and_not_at_the_high_watermark() {
+    LoneMember leader = LoneMember.leading().handle(append(1, 1));
+
+    leader.handle(fetched(2, directory(2), 1));
+
+    assertEquals(2, leader.onlyEffect(QuorumEffect.BecameLeader.class).firstOffset());
   }
 }

@@ -30,6 +30,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.QuorumVote;
 import io.tidemark.internal.protocol.controller.QuorumMessage.EndQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
 import io.tidemark.internal.protocol.controller.QuorumMessage.VoteResponse;
@@ -203,5 +204,36 @@ class RoleTransitionsTest {
     member.handle(voteRejectedBy(2, /* epoch= */ 1)).handle(voteGrantedBy(2, /* epoch= */ 1));
 
     assertEquals(NO_LEADER, member.core.leaderId());
+  }
+
+  @Test
+  void a_voter_keeps_its_vote_when_it_follows_another_winner_of_that_epoch() {
+    LoneMember member = LoneMember.restartedWith(votedFor(EPOCH, 2));
+
+    member.handle(announcementBy(LEADER, EPOCH));
+
+    assertEquals(
+        new QuorumVote(EPOCH, LEADER, /* votedFor= */ 2, directory(2)), member.disk.state().vote());
+  }
+
+  @Test
+  void a_late_resignation_from_an_earlier_epoch_of_the_same_leader_starts_no_election() {
+    var lateResignation =
+        new EndQuorumEpoch(
+            EPOCH - 1, LEADER, directory(1), List.of(1), ResignationCause.LOST_MAJORITY);
+
+    LoneMember member = follower().handle(new EndEpochReceived(lateResignation));
+
+    assertThat(requestsVotes(member.advanceMs(1))).isFalse();
+  }
+
+  @Test
+  void a_member_that_is_still_storing_a_newer_epoch_no_longer_names_its_previous_leader() {
+    LoneMember member = follower();
+    member.flushesAtOnce = false;
+
+    member.handle(announcementBy(2, EPOCH + 1));
+
+    assertEquals(2, member.core.leaderId());
   }
 }

@@ -29,6 +29,7 @@ import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.replication.ReplicaEffect;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -459,5 +460,22 @@ class SnapshotTest {
     assertEquals(1, late.effects(SnapshotLoaded.class).size());
     assertEquals(simulation.leader().applied, late.applied);
     assertFalse(late.applied.isEmpty());
+  }
+
+  @Test
+  void a_follower_at_the_log_start_needs_no_snapshot_even_if_the_snapshot_ends_in_a_later_epoch() {
+    LoneMember leader =
+        LoneMember.restartedWith(
+            records(/* epoch= */ 0, /* from= */ 0, /* count= */ 2, /* highWatermark= */ 2),
+            records(/* epoch= */ 1, /* from= */ 2, /* count= */ 3, /* highWatermark= */ 5),
+            new SnapshotTaken(
+                new QuorumLogSnapshot(4, 1, LoneMember.VOTERS, ByteBuffer.wrap(CONTENT)), 2));
+    QuorumFixtures.elect(leader.advanceMs(1_000));
+
+    leader.handle(
+        new QuorumInput.RequestReceived(
+            9, fetchBy(2, /* epoch= */ 2, /* offset= */ 2, /* lastEpoch= */ 0)));
+
+    assertThat(leader.replicaEffects(ReplicaEffect.ReadAndRespond.class)).hasSize(1);
   }
 }

@@ -6,11 +6,15 @@ import static io.tidemark.internal.quorum.LoneMember.fetchBy;
 import static io.tidemark.internal.quorum.QuorumFixtures.TOKEN;
 import static io.tidemark.internal.quorum.QuorumFixtures.acknowledgedBy;
 import static io.tidemark.internal.quorum.QuorumFixtures.activeLeader;
+import static io.tidemark.internal.quorum.QuorumFixtures.appendOneRecord;
+import static io.tidemark.internal.quorum.QuorumFixtures.respond;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.format.Voter;
+import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
+import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumEffect.RespondToVoterChange;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumInput.RequestReceived;
@@ -115,5 +119,28 @@ class VoterChangeTimingTest {
     leader.handle(acknowledgedBy(4, /* offset= */ 1)).handle(addObserver);
 
     assertThat(leader.core.voters()).contains(observer);
+  }
+
+  @Test
+  void a_change_behind_an_unflushed_record_is_not_committed_together_with_that_record() {
+    LoneMember leader = activeLeader();
+    leader.flushesAtOnce = false;
+    leader.handle(appendOneRecord()).handle(REMOVE_VOTER_3).flush().flush();
+
+    assertThat(
+            leader.handle(acknowledgedBy(2, /* offset= */ 2)).effects(RespondToVoterChange.class))
+        .isEmpty();
+    assertEquals(ErrorCode.NONE, errorOf(leader.handle(acknowledgedBy(2, /* offset= */ 3))));
+  }
+
+  @Test
+  void a_voter_no_longer_confirms_the_leadership_once_its_removal_is_appended() {
+    LoneMember leader = activeLeader().handle(REMOVE_VOTER_3);
+    leader.handle(new QuorumInput.LeadershipCheckRequested(TOKEN, /* epoch= */ 1));
+
+    respond(
+        leader, new ConfirmEpochResponse(ErrorCode.NONE, /* replicaId= */ 3, /* leaderEpoch= */ 1));
+
+    assertThat(leader.effects(QuorumEffect.LeadershipChecked.class)).isEmpty();
   }
 }

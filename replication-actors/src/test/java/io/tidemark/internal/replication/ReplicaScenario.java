@@ -278,7 +278,8 @@ public final class ReplicaScenario {
     input(id, new ReplicaInput.ViewChanged(view(id)));
   }
 
-  private PartitionView view(int id) {
+  /** Returns the metadata that the replica would be sent now. */
+  public PartitionView view(int id) {
     Map<Integer, Peer> peers = new HashMap<>();
     ScenarioReplica self = replicas.get(id);
     for (ScenarioReplica peer : replicas.values()) {
@@ -542,6 +543,11 @@ public final class ReplicaScenario {
   /** Null while there is no answer. */
   public ProduceResponse produceResponse(long token) {
     return (ProduceResponse) responses.get(token);
+  }
+
+  /** Returns the response to a request of any kind, or null while there is none. */
+  public ReplicaResponse response(long token) {
+    return responses.get(token);
   }
 
   public ErrorCode errorOf(long token) {

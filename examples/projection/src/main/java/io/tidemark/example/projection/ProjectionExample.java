@@ -23,8 +23,8 @@ import org.h2.jdbcx.JdbcConnectionPool;
  */
 public final class ProjectionExample {
   /**
-   * Selects H2 and a downing provider, and shortens failure detection for the demonstration. These timeouts are too short
-   * for production.
+   * Selects H2 and a downing provider, and shortens failure detection for the demonstration. These
+   * timeouts are too short for production.
    */
   static final String SETTINGS =
       """

@@ -62,4 +62,14 @@ class InlineWritesTest {
     assertFalse(commit(logs).canCommitInline(List.of(one, another)));
     logs.fileHandles().close();
   }
+
+  @Test
+  void an_inline_commit_makes_all_entries_of_an_atomic_write_readable() throws IOException {
+    var fixture = new SegmentLogFixture(directory);
+
+    commit(fixture.logs()).commitInline(List.of(fixture.entries("a", 1, "a1", "a2")));
+
+    assertEquals(List.of("1=a1", "2=a2"), fixture.read("a", 1));
+    fixture.logs().fileHandles().close();
+  }
 }

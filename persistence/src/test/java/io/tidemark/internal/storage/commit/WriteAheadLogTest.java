@@ -395,4 +395,13 @@ class WriteAheadLogTest {
             "Storing the index of a segment", "The write-ahead file in " + ahead.resolve("writer")),
         failures.current().stream().map(BackgroundFailures.Failure::work).toList());
   }
+
+  @Test
+  void a_group_commit_makes_all_entries_of_an_atomic_write_readable() throws IOException {
+    commit(
+        SegmentLogFixture.writeTask(List.of(fixture.entries("a", 1, "a1", "a2"))),
+        task("b", 1, "b1"));
+
+    assertEquals(List.of("1=a1", "2=a2"), fixture.read("a", 1));
+  }
 }

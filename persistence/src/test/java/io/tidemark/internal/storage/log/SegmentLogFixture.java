@@ -24,10 +24,16 @@ public final class SegmentLogFixture {
   public static final SegmentSizes SMALL_SEGMENTS = new SegmentSizes(4096, 16 * 1024);
 
   final Path directory;
+  private final SegmentSizes sizes;
   private SegmentLogRegistry logs;
 
   public SegmentLogFixture(Path directory) throws IOException {
+    this(directory, SMALL_SEGMENTS);
+  }
+
+  public SegmentLogFixture(Path directory, SegmentSizes sizes) throws IOException {
     this.directory = directory;
+    this.sizes = sizes;
     restart();
   }
 
@@ -36,7 +42,7 @@ public final class SegmentLogFixture {
     if (logs != null) {
       logs.fileHandles().close();
     }
-    logs = new SegmentLogRegistry(directory, SMALL_SEGMENTS, 8, StorageMetrics.NONE, Runnable::run);
+    logs = new SegmentLogRegistry(directory, sizes, 8, StorageMetrics.NONE, Runnable::run);
   }
 
   public SegmentLogRegistry logs() {

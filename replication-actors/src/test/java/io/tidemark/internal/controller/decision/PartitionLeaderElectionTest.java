@@ -168,6 +168,35 @@ class PartitionLeaderElectionTest {
     assertEquals(List.of(), back.elr());
   }
 
+  @Test
+  void the_epoch_of_an_unclean_election_is_recorded_and_outlasts_later_leader_epochs() {
+    PartitionLeaderElection election = election(UNCLEAN, 2, 3);
+
+    PartitionState elected =
+        election.electUncleanly(state(List.of(1, 2, 3), List.of(), List.of(1), -1), 2);
+    PartitionState later =
+        election.bumpLeaderEpoch(election.bumpLeaderEpoch(elected).orElseThrow()).orElseThrow();
+
+    assertEquals(elected.leaderEpoch(), elected.uncleanEpoch());
+    assertEquals(elected.leaderEpoch(), later.uncleanEpoch());
+  }
+
+  @Test
+  void a_new_replica_that_leaves_the_isr_is_not_eligible_if_the_old_replica_can_commit_alone() {
+    PartitionState single = state(List.of(1), List.of(1), List.of(), 1);
+    PartitionLeaderElection election = election(SAFE, 1, 2, 3);
+    PartitionState growing =
+        election
+            .reassign(single, ReplicaAssignment.of(single).reassignTo(List.of(1, 2, 3)))
+            .orElseThrow();
+    PartitionState joined = election.alterIsr(growing, Set.of(1, 2), false);
+
+    PartitionState after =
+        election(SAFE, 1, 3).removeFromIsr(joined, Set.of(2), Loss.NOTHING).orElseThrow();
+
+    assertEquals(List.of(), after.elr());
+  }
+
   private static PartitionState state(
       List<Integer> replicas, List<Integer> isr, List<Integer> elr, int leader) {
     return partitionOn(replicas)

@@ -36,6 +36,7 @@ import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.quorum.LoneMember;
 import io.tidemark.internal.quorum.QuorumCore;
 import io.tidemark.internal.quorum.StaleDirectoryCheck;
+import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.quorum.model.QuorumSettings;
@@ -257,7 +258,10 @@ class ControllerReplicaCoreTest {
 
   private void commitWithVoter2() {
     flush();
-    long end = disk.state().endOffset();
+    commitWithVoter2UpTo(disk.state().endOffset());
+  }
+
+  private void commitWithVoter2UpTo(long end) {
     core.messageFilter()
         .handleReplicaRequest(
             LoneMember.fetch(2, new UUID(2, 0), quorum.epoch(), end, quorum.epoch()),
@@ -521,5 +525,35 @@ class ControllerReplicaCoreTest {
     replicateToVoter2();
     core.handOverToClusterMember();
     assertFalse(core.isActive());
+  }
+
+  @Test
+  void a_request_gets_no_response_when_only_the_records_before_its_own_are_committed() {
+    requestLeaseAsLeaderOfThreeVoters();
+    List<ControllerResponse> responses = new ArrayList<>();
+    core.handleRequest(registrationOf(2), responses::add);
+    flush();
+    long endOfFirstRequest = disk.state().endOffset();
+    core.handleRequest(registrationOf(3), responses::add);
+    flush();
+
+    commitWithVoter2UpTo(endOfFirstRequest);
+
+    assertEquals(1, responses.size());
+  }
+
+  @Test
+  void a_snapshot_ends_at_the_applied_metadata_while_committed_records_are_still_being_read() {
+    waitForOthers();
+    core.handleReadCompleted(reads.remove());
+    long applied = quorum.highWatermark();
+    core.handleRequest(registrationOf(1), response -> {});
+    flush();
+    assertTrue(quorum.highWatermark() > applied);
+
+    core.executeQuorumEffect(new QuorumEffect.TakeSnapshot());
+    flush();
+
+    assertEquals(applied, disk.state().snapshot().endOffset());
   }
 }

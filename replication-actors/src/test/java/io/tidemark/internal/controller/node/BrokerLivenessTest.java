@@ -277,4 +277,28 @@ class BrokerLivenessTest {
         ErrorCode.NONE,
         controller.errorOf(duplicate.withMetadataOffset(controller.image.nextOffset())));
   }
+
+  @Test
+  void a_new_controller_unfences_a_broker_without_waiting_for_it_to_read_a_further_record() {
+    controller.reportCrash(1);
+    controller.failOver();
+
+    controller.heartbeat(1);
+
+    assertFalse(broker(1).fenced());
+  }
+
+  @Test
+  void a_broker_that_has_read_all_committed_metadata_is_not_fenced_while_a_commit_is_delayed() {
+    long committed = controller.image.nextOffset();
+    controller.holdCommits();
+    controller.reportCrash(2);
+
+    for (int second = 0; second < 6; second++) {
+      sendHeartbeats(committed);
+      controller.tickAt(controller.now + SECOND);
+    }
+
+    assertFalse(broker(1).fenced());
+  }
 }

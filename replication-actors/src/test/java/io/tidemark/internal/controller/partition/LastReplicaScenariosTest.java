@@ -241,6 +241,19 @@ class LastReplicaScenariosTest {
     assertEquals(ErrorCode.FENCED_LEADER_EPOCH, controller.errorOf(proposal));
   }
 
+  @Test
+  void after_unclean_restarts_no_election_begins_while_even_an_out_of_sync_replica_is_down() {
+    PartitionId partition = controller.createTopic("orders", 3, Map.of());
+    controller.reportCrash(3);
+    controller.restartUncleanly(1, /* incarnation= */ 2);
+    controller.restartUncleanly(2, /* incarnation= */ 2);
+    assertThat(controller.state(partition).lastKnownElr()).isNotEmpty().doesNotContain(3);
+
+    controller.tick();
+
+    assertThat(controller.logEndRequests).isEmpty();
+  }
+
   /** Runs the controller until no election can still be waiting for another broker than these. */
   private void electWithEqualLogs(int... running) {
     controller.compareEqualLogs(running);

@@ -11,6 +11,8 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.partition.ScenarioTopics;
 import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.replication.ReplicaEffect;
@@ -35,6 +37,13 @@ class InSyncReplicasTest {
 
   private long joinTimeout() {
     return isr.nextJoinTimeoutNanos(followers, fixture.endOffset(), fixture.now());
+  }
+
+  /** Leaves the leader as the only confirmed member, with a pending proposal to add B. */
+  private void proposeAdditionOfB() {
+    fixture.setIsr(LEADER);
+    fixture.fetch(B, 0);
+    isr.maybeExpand(B, fixture.leader, fixture.step());
   }
 
   private ReplicaEffect.ProposeIsr proposeRemovalOfC() {
@@ -139,5 +148,42 @@ class InSyncReplicasTest {
 
     assertEquals(NEVER, isr.nextDeadline());
     assertTrue(isr.hasPendingProposal());
+  }
+
+  @Test
+  void a_follower_counts_as_electable_and_complete_as_soon_as_it_is_proposed_for_the_isr() {
+    proposeAdditionOfB();
+
+    assertThat(isr.electableReplicas()).containsExactly(B);
+    assertTrue(fixture.fetchPolicy.hasAllCommittedRecords(B));
+    assertFalse(fixture.fetchPolicy.hasAllCommittedRecords(C));
+  }
+
+  @Test
+  void a_member_of_the_elr_counts_as_electable_and_complete() {
+    fixture.setIsrAndElr(List.of(LEADER), List.of(B));
+
+    assertThat(isr.electableReplicas()).containsExactly(B);
+    assertTrue(fixture.fetchPolicy.hasAllCommittedRecords(B));
+  }
+
+  @Test
+  void the_replicated_log_start_waits_for_a_follower_that_is_proposed_for_the_isr() {
+    proposeAdditionOfB();
+    fixture.append(1);
+    fixture.write(new LogEvent.LogStartAdvanced(1));
+
+    assertEquals(0, isr.minLogStartOffset(followers));
+  }
+
+  @Test
+  void a_proposed_follower_gets_pushes_only_when_the_controller_has_confirmed_it() {
+    fixture.setTopic(ScenarioTopics.INTERNAL);
+    proposeAdditionOfB();
+    assertFalse(fixture.fetchPolicy.pushesTo(B));
+
+    fixture.setIsr(LEADER, B);
+
+    assertTrue(fixture.fetchPolicy.pushesTo(B));
   }
 }

@@ -47,6 +47,12 @@ class LeadershipCheckTest {
     return scenario.requestOffset(A, Position.LATEST, -1);
   }
 
+  /** Also fences C, because the leader would otherwise propose it for the ISR again at once. */
+  private void moveCToElr() {
+    scenario.replica(C).eligible = false;
+    scenario.moveToElr(C);
+  }
+
   private List<Packet> confirmationRequests() {
     return scenario.network.stream()
         .filter(packet -> packet.isRequest(ConfirmEpochRequest.class))
@@ -93,7 +99,7 @@ class LeadershipCheckTest {
   @Test
   void an_elr_member_must_also_confirm_the_leadership() {
     scenario.isolate(C);
-    scenario.moveToElr(C);
+    moveCToElr();
 
     long token = requestLatestOffset();
     scenario.runUntilIdle();
@@ -285,5 +291,34 @@ class LeadershipCheckTest {
                 .on(new ReplicaInput.ResponseReceived(1, late), scenario.now()));
       }
     }
+  }
+
+  @Test
+  void a_replica_that_moves_to_the_elr_during_a_confirmation_round_must_still_confirm() {
+    scenario.isolate(C);
+    long token = requestLatestOffset();
+    scenario.runUntilIdle();
+
+    moveCToElr();
+
+    assertNull(scenario.listOffsetsResponse(token));
+  }
+
+  @Test
+  void
+      a_leader_that_was_replaced_by_a_follower_that_it_has_only_proposed_returns_no_stale_offset() {
+    scenario.pauseController();
+    scenario.replica(C).eligible = false;
+    scenario.electAlone(A, /* leaderEpoch= */ 1);
+    assertEquals(List.of(A, B), scenario.proposals.element().isr());
+    scenario.isolate(A);
+    scenario.electAlone(B, /* leaderEpoch= */ 2);
+    scenario.produce(B, Acks.ALL, "newer");
+    scenario.runUntilIdle();
+
+    long token = requestLatestOffset();
+    scenario.runUntilIdle();
+
+    assertNull(scenario.listOffsetsResponse(token));
   }
 }

@@ -240,4 +240,42 @@ class ProduceAdmissionTest {
     assertEquals(NEVER, produces.nextDeadline());
     assertEquals(0, budget.usedBytes(MemoryCategory.WRITES));
   }
+
+  @Test
+  void a_retry_is_acknowledged_only_when_the_last_record_of_its_batch_is_committed() {
+    ByteBuffer twoRecords =
+        ScenarioBatches.idempotentBatch(
+            PRODUCER, /* producerEpoch= */ 0, /* sequence= */ 0, "a", "b");
+    produce(Acks.NONE, twoRecords.duplicate());
+    fixture.flush();
+    fixture.fetch(B, 1);
+
+    long retry = produce(Acks.ALL, twoRecords.duplicate());
+
+    assertThat(fixture.responseTo(retry)).isNull();
+  }
+
+  @Test
+  void a_retry_of_an_uncommitted_batch_is_recognized_however_many_batches_have_followed_it() {
+    int batches = 2 * ProducerStates.RETAINED_BATCHES;
+    produces = producesWithRoomFor(batches);
+    for (int sequence = 0; sequence < batches; sequence++) {
+      produce(Acks.NONE, batchWithSequence(sequence, "m"));
+    }
+
+    long retry = produce(Acks.NONE, batchWithSequence(0, "m"));
+
+    assertEquals(ErrorCode.NONE, fixture.errorOf(retry));
+    assertEquals(batches, produces.endOffset());
+  }
+
+  @Test
+  void the_expected_offset_of_a_batch_counts_the_accepted_batches_that_are_not_durable_yet() {
+    produce(Acks.NONE, batch("m"));
+    var request = new ProduceRequest(PARTITION, Acks.NONE, batch("m"));
+
+    assertEquals(
+        ErrorCode.NOT_ENOUGH_REPLICAS, fixture.errorOf(produce(request.withExpectedOffset(0))));
+    assertEquals(ErrorCode.NONE, fixture.errorOf(produce(request.withExpectedOffset(1))));
+  }
 }

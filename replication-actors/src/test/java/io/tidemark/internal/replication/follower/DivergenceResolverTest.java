@@ -3,6 +3,7 @@ package io.tidemark.internal.replication.follower;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.partition.ScenarioReplica;
@@ -81,6 +82,35 @@ class DivergenceResolverTest {
 
     assertThat(resolution).isEqualTo(new Resolution.Discard(truncation));
     assertThat(highWatermark.local()).isEqualTo(HIGH_WATERMARK);
+  }
+
+  @Test
+  void a_log_that_lacks_the_diverging_epoch_is_truncated_to_the_end_of_its_own_previous_epoch() {
+    assertThat(resolver.resolveDivergence(LAST_EPOCH - 1, LOG_END, LEADER_LOG_START, step))
+        .isEqualTo(new Resolution.Discard(new LogTruncated(LAST_EPOCH_START)));
+  }
+
+  @Test
+  void committed_records_are_kept_even_if_their_high_watermark_is_not_stored_yet() {
+    resolver.keepCommittedSince(FIRST_EPOCH);
+    highWatermark.setLeader(LAST_EPOCH_START);
+    highWatermark.followLeader(log);
+
+    assertThat(resolver.resolveDivergence(FIRST_EPOCH, HIGH_WATERMARK, LEADER_LOG_START, step))
+        .isEqualTo(new Resolution.LeaderLacksCommittedRecords());
+  }
+
+  @Test
+  void a_follower_that_has_fallen_behind_the_log_start_of_its_leader_is_not_ahead_of_that_leader() {
+    resolver.keepCommittedSince(FIRST_EPOCH);
+    highWatermark.setLeader(LEADER_LOG_END);
+    long leaderStart = LOG_END + 1;
+    var leaderOffsets =
+        new OffsetsForLeaderEpochResponse(
+            ErrorCode.NONE, LAST_EPOCH, leaderStart, leaderStart, LEADER_LOG_END);
+
+    assertThat(resolver.resolveOutOfRange(leaderOffsets, step))
+        .isEqualTo(new Resolution.Discard(new LogRestarted(leaderStart)));
   }
 
   private static OffsetsForLeaderEpochResponse leaderOffsets(int epoch, long endOffset) {

@@ -3,10 +3,12 @@ package io.tidemark.internal.replication.follower;
 import static io.tidemark.internal.replication.ReplicaScenario.MS;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.EPOCH;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.FIRST_BATCH_END;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.FOLLOWER;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.LEADER;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.LOG_END;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.committedLog;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.fetchError;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.noRecords;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.recordAt;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.twoBatches;
 import static io.tidemark.internal.time.Deadlines.NEVER;
@@ -18,10 +20,13 @@ import io.tidemark.internal.log.LogEvent.LogRestarted;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.EpochsAndProducersCodec;
 import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.partition.ScenarioReplica;
 import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.replication.ReplicaEffect.Persist;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
 import io.tidemark.internal.replication.ReplicaSettings;
 import org.junit.jupiter.api.Test;
@@ -109,6 +114,67 @@ class FollowerCoreTest {
     deleting.completeWrite();
 
     assertThat(deleting.core.highWatermark()).isEqualTo(FIRST_BATCH_END);
+  }
+
+  @Test
+  void a_request_for_epoch_offsets_asks_for_the_last_epoch_of_the_log_and_not_of_the_leader() {
+    var behind = new FollowerCoreFixture(twoBatches(EPOCH - 1, LOG_END)).startInSync();
+
+    behind.respond(fetchError(ErrorCode.OFFSET_OUT_OF_RANGE));
+
+    var request = (OffsetsForLeaderEpochRequest) behind.last(Send.class).request();
+    assertThat(request.epoch()).isEqualTo(EPOCH - 1);
+  }
+
+  @Test
+  void a_lagging_follower_reports_its_own_high_watermark_and_not_that_of_the_leader() {
+    follower.respond(noRecords(2 * LOG_END).withRecords(recordAt(LOG_END).records()));
+
+    var reported = (Fetcher.Follower) follower.lastFetch().fetcher();
+    assertThat(reported.highWatermark()).isEqualTo(LOG_END);
+  }
+
+  @Test
+  void a_follower_restarts_at_the_log_start_of_the_leader_if_their_common_epoch_ends_before_it() {
+    var diverged =
+        new FollowerCoreFixture(twoBatches(EPOCH - 1, /* highWatermark= */ 0)).startInSync();
+    long leaderStart = FIRST_BATCH_END;
+
+    diverged.respond(
+        FetchResponse.of(LOG_END, leaderStart, LEADER, EPOCH).divergingAt(EPOCH - 1, leaderStart));
+
+    assertThat(diverged.last(Persist.class).event()).isEqualTo(new LogRestarted(leaderStart));
+  }
+
+  @Test
+  void
+      a_follower_restarts_its_log_if_the_leader_has_deleted_old_records_that_it_never_saw_committed() {
+    var behind = new FollowerCoreFixture(twoBatches(EPOCH - 1, FIRST_BATCH_END)).startInSync();
+
+    behind.respond(FetchResponse.of(LOG_END, /* logStartOffset= */ LOG_END, LEADER, EPOCH));
+
+    assertThat(behind.last(Persist.class).event()).isEqualTo(new LogRestarted(LOG_END));
+  }
+
+  @Test
+  void a_truncation_of_records_on_which_compaction_has_relied_empties_the_log() {
+    LogState copied =
+        new ScenarioReplica(FOLLOWER)
+            .with(
+                new LogRestarted(
+                    /* startOffset= */ 0,
+                    /* cleanedHighWatermark= */ LOG_END,
+                    /* tombstonesRemovedBelow= */ 0))
+            .withBatchUpTo(FIRST_BATCH_END)
+            .withBatchUpTo(LOG_END)
+            .disk
+            .state();
+    var diverged = new FollowerCoreFixture(copied).startInSync();
+
+    diverged.respond(noRecords(LOG_END).divergingAt(EPOCH - 1, FIRST_BATCH_END));
+    diverged.completeWrite();
+
+    assertThat(diverged.writer.log().endOffset()).isZero();
   }
 
   private static FollowerCoreFixture followerThatRequestsProducers() {

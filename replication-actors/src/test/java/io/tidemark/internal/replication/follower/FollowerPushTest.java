@@ -15,6 +15,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.replication.ReplicaEffect.Send;
+import io.tidemark.internal.replication.ReplicaWait;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
@@ -83,6 +84,19 @@ class FollowerPushTest {
     follower.respondTo(firstFetch, recordAt(LOG_END));
 
     assertThat(follower.writer.isBusy()).isFalse();
+  }
+
+  @Test
+  void a_late_push_does_not_make_a_lagging_follower_forget_that_it_lacks_committed_records() {
+    var lagging = new FollowerCoreFixture(twoBatches(EPOCH - 1, LOG_END));
+    lagging.core.setAcceptsPushes(true);
+    long earlierFetch = lagging.startOutOfSync().lastRequestId();
+    lagging.respond(noRecords(2 * LOG_END).withRecords(recordAt(LOG_END).records()));
+    lagging.completeWrite();
+
+    lagging.respondTo(earlierFetch, noRecords(LOG_END));
+
+    assertThat(lagging.core.waitsFor().stage()).isEqualTo(ReplicaWait.Stage.THROTTLE);
   }
 
   private static FollowerCoreFixture acceptingPushes(LogState log) {

@@ -6,6 +6,7 @@ import static io.tidemark.internal.replication.follower.FollowerCoreFixture.LOG_
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.committedLog;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.noRecords;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.recordAt;
+import static io.tidemark.internal.replication.follower.FollowerCoreFixture.twoBatches;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.internal.log.LogState;
@@ -66,6 +67,12 @@ class PushedRecordBufferTest {
     ByteBuffer incomplete = recordAt(LOG_END).records().slice().limit(BATCH_BYTES - 1);
 
     assertThat(buffer.inspectResponse(FETCH_ID, noRecords(LOG_END).withRecords(incomplete), log))
+        .isNull();
+  }
+
+  @Test
+  void a_push_is_not_accepted_while_the_log_ends_in_an_earlier_epoch() {
+    assertThat(buffer.inspectResponse(FETCH_ID, recordAt(LOG_END), twoBatches(EPOCH - 1, LOG_END)))
         .isNull();
   }
 

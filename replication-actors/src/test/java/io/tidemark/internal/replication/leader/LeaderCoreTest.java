@@ -186,6 +186,23 @@ class LeaderCoreTest {
         .isEqualTo(leader.now() + delayNanos);
   }
 
+  @Test
+  void a_follower_that_has_only_the_committed_records_has_not_caught_up() {
+    leader.commitUpTo(FIRST_BATCH_END);
+
+    leader.replicate(followerFetch(FIRST_BATCH_END));
+
+    FollowerProgress progress = leader.core.followers().get(FOLLOWER);
+    assertThat(progress.isCaughtUp(LOG_END, leader.now(), /* lagTimeNanos= */ 100 * MS)).isFalse();
+  }
+
+  @Test
+  void a_read_committed_consumer_stops_at_the_high_watermark_if_no_transaction_is_open() {
+    leader.commitUpTo(FIRST_BATCH_END);
+
+    assertThat(readLimit(IsolationLevel.READ_COMMITTED)).isEqualTo(FIRST_BATCH_END);
+  }
+
   private long readLimit(IsolationLevel isolation) {
     leader.consume(
         consumerFetch(/* offset= */ 0)

@@ -103,6 +103,13 @@ class LeaderPushTest {
         .isEqualTo(leader.now() + delayNanos);
   }
 
+  @Test
+  void a_follower_whose_log_is_not_known_to_end_in_the_current_epoch_gets_no_pushes() {
+    leader.replicate(followerFetch(LOG_END).withLastFetchedEpoch(-1));
+
+    assertThat(leader.effects()).noneMatch(ReplicaEffect.KeepFetch.class::isInstance);
+  }
+
   private void commitAndPush(long offset) {
     leader.commitUpTo(offset);
     leader.core.pushHighWatermark(leader.step());
