@@ -371,9 +371,6 @@ public final class QuorumCore {
    * current follower role. Returns whether the rest of the response must be ignored.
    */
   private boolean maybeHandleNewerEpoch(CurrentLeader current, QuorumStep step) {
-    if (current.leaderEpoch() <= epoch()) {
-      return false;
-    }
     if (!roles.checkEpochPlausible(current.leaderEpoch(), step)) {
       // The response is corrupt. If the follower saw it, it would wait forever for that epoch.
       return true;

@@ -14,6 +14,8 @@ import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.Diverging;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaSettings;
 import java.util.ArrayList;
@@ -75,7 +77,7 @@ class EpochScenariosTest {
     assertEquals(
         5,
         FollowerLogRules.truncationOffset(
-            b.disk.state(), /* highWatermark= */ 0, /* leaderEpoch= */ 0, /* leaderEnd= */ 7));
+            b.disk.state(), /* leaderEpoch= */ 0, /* leaderEnd= */ 7));
 
     scenario.elect(A, /* leaderEpoch= */ 2, A);
     scenario.settle();
@@ -240,5 +242,29 @@ class EpochScenariosTest {
 
     assertEquals(List.of(epochEntry(0, /* startOffset= */ 0)), b.epochs());
     assertEquals(0, b.disk.state().lastEpoch());
+  }
+
+  @Test
+  void asked_for_an_epoch_that_it_never_had_a_leader_names_its_previous_epoch_and_its_whole_log() {
+    var scenario = new ReplicaScenario(A, B);
+    scenario.replica(A).inEpoch(0).withBatchUpTo(2).inEpoch(3).withBatchUpTo(5);
+    scenario.isolate(B);
+    scenario.elect(A, /* leaderEpoch= */ 4, A, B);
+    scenario.runUntilIdle();
+
+    long request =
+        scenario.sendRequest(
+            A,
+            new OffsetsForLeaderEpochRequest(
+                ReplicaScenario.PARTITION, /* leaderEpoch= */ 4, /* epoch= */ 2));
+
+    assertThat(scenario.response(request))
+        .isEqualTo(
+            new OffsetsForLeaderEpochResponse(
+                ErrorCode.NONE,
+                /* epoch= */ 0,
+                /* endOffset= */ 2,
+                /* logStartOffset= */ 0,
+                /* logEndOffset= */ 5));
   }
 }

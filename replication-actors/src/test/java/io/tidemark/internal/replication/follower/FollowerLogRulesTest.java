@@ -1,5 +1,6 @@
 package io.tidemark.internal.replication.follower;
 
+import static io.tidemark.internal.partition.ScenarioBatches.joined;
 import static io.tidemark.internal.partition.ScenarioBatches.numberedBatch;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.EPOCH;
 import static io.tidemark.internal.replication.follower.FollowerCoreFixture.FIRST_BATCH_END;
@@ -25,18 +26,14 @@ class FollowerLogRulesTest {
   private final LogState log = twoBatches(EPOCH, FIRST_BATCH_END);
 
   @Test
-  void a_log_without_epochs_is_truncated_to_its_high_watermark() {
-    assertThat(
-            FollowerLogRules.truncationOffset(
-                EMPTY_AT_LOG_END, /* highWatermark= */ LOG_END, EPOCH, LOG_END + 1))
+  void an_empty_log_without_epochs_keeps_its_end_offset() {
+    assertThat(FollowerLogRules.truncationOffset(EMPTY_AT_LOG_END, EPOCH, LOG_END + 1))
         .isEqualTo(LOG_END);
   }
 
   @Test
   void a_log_that_has_not_reached_the_diverging_epoch_is_truncated_to_the_offset_from_the_leader() {
-    assertThat(
-            FollowerLogRules.truncationOffset(
-                log, /* highWatermark= */ 0, EPOCH + 1, FIRST_BATCH_END))
+    assertThat(FollowerLogRules.truncationOffset(log, EPOCH + 1, FIRST_BATCH_END))
         .isEqualTo(FIRST_BATCH_END);
   }
 
@@ -98,6 +95,19 @@ class FollowerLogRulesTest {
     var validated =
         FollowerLogRules.validateBatches(
             EMPTY_AT_LOG_END, numberedBatch(EPOCH, LOG_END - 1, /* count= */ 2), EPOCH);
+
+    assertThat(validated.valid().list()).hasSize(1);
+  }
+
+  @Test
+  void a_batch_with_a_lower_epoch_than_the_previous_batch_of_the_response_is_rejected() {
+    var validated =
+        FollowerLogRules.validateBatches(
+            log,
+            joined(
+                numberedBatch(EPOCH + 1, LOG_END, /* count= */ 1),
+                numberedBatch(EPOCH, LOG_END + 1, /* count= */ 1)),
+            EPOCH + 1);
 
     assertThat(validated.valid().list()).hasSize(1);
   }
