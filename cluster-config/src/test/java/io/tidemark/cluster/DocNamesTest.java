@@ -28,7 +28,8 @@ class DocNamesTest {
   @CsvSource({
     "reference/guarantees.md, 60",
     "internals/architecture.md, 50",
-    "internals/promises.md, 30",
+    "internals/audit.md, 50",
+    "internals/promises.md, 25",
     "internals/simulator.md, 20",
     "internals/robustness.md, 100"
   })
