@@ -52,6 +52,7 @@ public enum SimulationProfile {
   REASSIGNMENTS(
       /* steps= */ 3_000,
       /* faults= */ 10,
+      /* seedsInCi= */ 100,
       Rates.USUAL,
       SimulationFeature.ODD,
       SimulationFeature.REASSIGNMENTS,
