@@ -21,13 +21,13 @@ final class ReplicaActors {
   record Terminated(PartitionId partition) implements BrokerMessage.Local {}
 
   private final ActorContext<BrokerMessage> context;
-  private final BrokerActor.ReplicaFactory factory;
+  private final ReplicaFactory factory;
   private final Map<PartitionId, ActorRef<ReplicaMessage>> children = new HashMap<>();
 
   /** What to run when the last replica has stopped, or null until {@link #stopAll}. */
   private @Nullable Runnable onAllStopped;
 
-  ReplicaActors(ActorContext<BrokerMessage> context, BrokerActor.ReplicaFactory factory) {
+  ReplicaActors(ActorContext<BrokerMessage> context, ReplicaFactory factory) {
     this.context = context;
     this.factory = factory;
   }

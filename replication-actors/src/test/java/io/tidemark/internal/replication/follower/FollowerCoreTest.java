@@ -165,6 +165,7 @@ class FollowerCoreTest {
                     /* startOffset= */ 0,
                     /* cleanedHighWatermark= */ LOG_END,
                     /* tombstonesRemovedBelow= */ 0))
+            .with(new LogEvent.ProducersLearned(ProducerStates.EMPTY))
             .withBatchUpTo(FIRST_BATCH_END)
             .withBatchUpTo(LOG_END)
             .disk
