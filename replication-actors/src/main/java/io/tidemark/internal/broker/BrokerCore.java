@@ -95,6 +95,7 @@ public final class BrokerCore {
   private final int voterCount;
   private final Supplier<UUID> uuids;
   private final BrokerLifecycle lifecycle;
+  private final PeerContactTracker peerContacts;
   private final PartitionViewTracker views;
   private final LogFailureTracker logFailures;
   private final DamagedLogRepairer repairs;
@@ -137,6 +138,7 @@ public final class BrokerCore {
     this.voterCount = setup.voterCount();
     this.uuids = setup.uuids();
     this.lifecycle = new BrokerLifecycle(setup.registration(), requestIds);
+    this.peerContacts = new PeerContactTracker(self, lifecycle.incarnation());
     this.views = new PartitionViewTracker(self, setup.stored(), this::mayApplyView);
     this.logFailures = new LogFailureTracker(self);
     this.repairs = new DamagedLogRepairer(self, setup.quarantined());
@@ -173,6 +175,8 @@ public final class BrokerCore {
       maybeCreateInternalTopic(lookup.topic(), nowNanos, effects);
     } else if (input instanceof BrokerInput.PeerDied died) {
       reportDeadBroker(died.brokerId(), died.incarnation(), nowNanos, effects);
+    } else if (input instanceof BrokerInput.PeerReached peer) {
+      peerContacts.recordContact(peer.address());
     } else {
       handleStorageInput(input, nowNanos, effects);
     }
@@ -248,6 +252,7 @@ public final class BrokerCore {
       MetadataChange change, long nowNanos, List<BrokerEffect> effects) {
     image = change.after();
     metadataCache.handleMetadataChange(image, brokerId(), lifecycle.incarnation());
+    peerContacts.handleMetadataChange(image);
     deletedTopics.handleMetadataChange(change);
     views.handleMetadataChange(change);
     logFailures.handleMetadataChange(change);
@@ -352,7 +357,7 @@ public final class BrokerCore {
   private void maybeRegisterOrHeartbeat(long nowNanos, List<BrokerEffect> effects) {
     // While no controller is reachable, the request is treated as lost and is repeated later.
     lifecycle
-        .pollRequest(image.nextOffset(), nowNanos)
+        .pollRequest(image.nextOffset(), peerContacts.wantsFence(image), nowNanos)
         .filter(attempt -> forwarder.isControllerReachable())
         .ifPresent(
             attempt -> effects.add(new SendToController(attempt.requestId(), attempt.request())));

@@ -81,6 +81,9 @@ public sealed interface BrokerInput {
   /** Another broker's process has been observed to exit. */
   record PeerDied(int brokerId, UUID incarnation) implements BrokerInput {}
 
+  /** The node at this {@code host:port} has shown that its messages reach this process. */
+  record PeerReached(String address) implements BrokerInput {}
+
   /** The node is about to shut down, so the broker must hand over its leaderships. */
   record ShutdownRequested() implements BrokerInput {}
 

@@ -71,8 +71,12 @@ final class BrokerLifecycle {
   /** A request with the ID that its response must have. */
   record OutgoingRequest(long requestId, ControllerRequest request) {}
 
-  /** Returns the registration or heartbeat that is due now, if any, and starts its timeout. */
-  Optional<OutgoingRequest> pollRequest(long metadataOffset, long nowNanos) {
+  /**
+   * Returns the registration or heartbeat that is due now, if any, and starts its timeout.
+   *
+   * @param wantFence whether a heartbeat asks the controller not to unfence this broker yet
+   */
+  Optional<OutgoingRequest> pollRequest(long metadataOffset, boolean wantFence, long nowNanos) {
     if (phase == Phase.SHUT_DOWN || !request.isDue(nowNanos)) {
       return Optional.empty();
     }
@@ -89,6 +93,7 @@ final class BrokerLifecycle {
             registration.brokerId(),
             brokerEpoch,
             metadataOffset,
+            wantFence,
             phase == Phase.SHUTTING_DOWN,
             loadedStandbys,
             clock.readingForHeartbeat(nowNanos));

@@ -42,7 +42,7 @@ class BrokerLifecycleTest {
       new BrokerLifecycle(registration, new RequestIdGenerator(1));
 
   private OutgoingRequest nextRequest(long now) {
-    return broker.pollRequest(7, now).orElseThrow();
+    return broker.pollRequest(7, /* wantFence= */ false, now).orElseThrow();
   }
 
   private void respond(OutgoingRequest request, ControllerResponse response, long now) {
@@ -56,7 +56,7 @@ class BrokerLifecycleTest {
   @Test
   void a_broker_retries_registration_with_the_same_incarnation_until_it_gets_a_response() {
     OutgoingRequest first = nextRequest(0);
-    assertTrue(broker.pollRequest(0, SECOND / 2).isEmpty());
+    assertTrue(broker.pollRequest(0, /* wantFence= */ false, SECOND / 2).isEmpty());
 
     OutgoingRequest second = nextRequest(SECOND);
 
@@ -73,7 +73,7 @@ class BrokerLifecycleTest {
             /* brokerId= */ 1,
             /* brokerEpoch= */ 5,
             /* metadataOffset= */ 7,
-            /* wantShutdown= */ false,
+            /* wantFence= */ false, /* wantShutdown= */ false,
             /* loaded= */ List.of(),
             ClockReading.NONE),
         nextRequest(0).request());
@@ -83,7 +83,7 @@ class BrokerLifecycleTest {
   @Test
   void a_late_response_to_a_retried_registration_is_accepted() {
     OutgoingRequest slow = nextRequest(0);
-    broker.pollRequest(8, SECOND).orElseThrow();
+    broker.pollRequest(8, /* wantFence= */ false, SECOND).orElseThrow();
 
     respond(slow, new BrokerRegistered(ErrorCode.NONE, 5), SECOND);
 
@@ -157,7 +157,7 @@ class BrokerLifecycleTest {
             /* brokerId= */ 1,
             /* brokerEpoch= */ 5,
             /* metadataOffset= */ 7,
-            /* wantShutdown= */ true,
+            /* wantFence= */ false, /* wantShutdown= */ true,
             /* loaded= */ List.of(),
             ClockReading.NONE),
         wanting.request());
@@ -168,7 +168,7 @@ class BrokerLifecycleTest {
         SECOND);
 
     assertEquals(Phase.SHUT_DOWN, broker.phase());
-    assertTrue(broker.pollRequest(7, 10 * SECOND).isEmpty());
+    assertTrue(broker.pollRequest(7, /* wantFence= */ false, 10 * SECOND).isEmpty());
   }
 
   @Test
@@ -194,12 +194,12 @@ class BrokerLifecycleTest {
             /* clean= */ false,
             lostLogs);
     var restarted = new BrokerLifecycle(afterCrash, new RequestIdGenerator(1));
-    long requestId = restarted.pollRequest(7, 0).orElseThrow().requestId();
+    long requestId = restarted.pollRequest(7, /* wantFence= */ false, 0).orElseThrow().requestId();
 
     restarted.handleResponse(
         requestId, new ControllerResponse.Failed(ErrorCode.STALE_BROKER_EPOCH, ""), FRESH, 0);
 
-    RegisterBroker again = (RegisterBroker) restarted.pollRequest(7, 0).orElseThrow().request();
+    RegisterBroker again = (RegisterBroker) restarted.pollRequest(7, /* wantFence= */ false, 0).orElseThrow().request();
     assertFalse(again.clean());
     assertEquals(lostLogs, again.lost());
   }

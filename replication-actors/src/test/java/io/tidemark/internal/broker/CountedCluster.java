@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker;
 
+import java.util.stream.IntStream;
 import io.tidemark.internal.controller.ControllerCore;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.controller.decision.ControllerEffect;
@@ -213,6 +214,7 @@ final class CountedCluster {
                   registration, logs.keySet(), List.of(), 3, 5_000, CountedCluster.this::uuid));
       handle(new BrokerInput.MetadataChanged(MetadataChange.fromEmpty(image)));
       handle(new BrokerInput.ControllerMoved(1, true));
+      IntStream.rangeClosed(1, 3).forEach(it -> handle(new BrokerInput.PeerReached("host:" + it)));
       tick();
     }
 

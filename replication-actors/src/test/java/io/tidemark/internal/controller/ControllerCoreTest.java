@@ -448,7 +448,7 @@ class ControllerCoreTest {
         broker,
         epoch,
         offset,
-        /* wantShutdown= */ false,
+        /* wantFence= */ false, /* wantShutdown= */ false,
         /* loaded= */ List.of(),
         ClockReading.NONE);
   }

@@ -395,7 +395,7 @@ public final class ControllerFixture {
                 id,
                 brokerEpoch(id),
                 image.nextOffset(),
-                /* wantShutdown= */ false,
+                /* wantFence= */ false, /* wantShutdown= */ false,
                 /* loaded= */ List.of(),
                 ClockReading.NONE));
   }
@@ -407,7 +407,7 @@ public final class ControllerFixture {
                 id,
                 brokerEpoch(id),
                 image.nextOffset(),
-                /* wantShutdown= */ true,
+                /* wantFence= */ false, /* wantShutdown= */ true,
                 /* loaded= */ List.of(),
                 ClockReading.NONE));
   }

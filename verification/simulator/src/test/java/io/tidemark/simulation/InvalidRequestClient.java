@@ -103,7 +103,7 @@ final class InvalidRequestClient {
         broker,
         brokerEpoch,
         metadataOffset,
-        /* wantShutdown= */ false,
+        /* wantFence= */ false, /* wantShutdown= */ false,
         /* loaded= */ List.of(),
         ClockReading.NONE);
   }

@@ -53,6 +53,7 @@ public final class SimulatedBroker {
   private final BrokerCore core;
   private final ReplicationThrottle throttle;
   private final SimulatedLogRepair repairs;
+  private final SimulatedPeerContacts peerContacts;
   private final Map<PartitionId, SimulatedReplica> replicas = new LinkedHashMap<>();
   private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final Set<PartitionId> quarantining = new HashSet<>();
@@ -78,6 +79,7 @@ public final class SimulatedBroker {
     this.node = node;
     this.sim = node.sim;
     this.repairs = new SimulatedLogRepair(this);
+    this.peerContacts = new SimulatedPeerContacts(this);
     long bytes = sim.topology.throttleBytes();
     this.throttle =
         new ReplicationThrottle(
@@ -129,6 +131,7 @@ public final class SimulatedBroker {
 
   private void tick() {
     repairs.scrub();
+    peerContacts.probe();
     handle(new BrokerInput.StandbysLoaded(standbySet.loadedPartitions(node.clock())));
     handle(node.checkDisk());
     handle(new BrokerInput.ClockRead(sim.clocks.localTimeMs(node)));
@@ -188,6 +191,7 @@ public final class SimulatedBroker {
               .formatted(node, metadataOffset, newer.nextOffset()));
     }
     metadataOffset = newer.nextOffset();
+    peerContacts.imageChanged(newer);
     if (leaseHolder != null) {
       leaseHolder.imageChanged(newer);
     }

@@ -186,24 +186,15 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
         .collect(Collectors.toMap(TopicImage::name, TopicImage::id));
   }
 
-  /**
-   * Responds with the state of this broker's replica of a partition. A partition that is not
-   * assigned to this broker is reported as offline, because Cluster Sharding would otherwise start
-   * an actor for any partition that a client names.
-   */
+  /** Responds with the state of this broker's replica of a partition. */
   private void describeReplica(Caller caller, PartitionId partition, Consumer<Object> respond) {
     Described offline =
         Described.offline(
             partition,
             brokerId,
             "no such replica answers here, or the client may not describe its topic");
-    PartitionState state = broker.image().partition(partition);
-    if (state == null || !state.replicas().contains(brokerId)) {
-      respond.accept(offline);
-    } else {
-      broker.describeReplica(
-          caller, partition, description -> respond.accept(description.orElse(offline)));
-    }
+    broker.describeReplica(
+        caller, partition, description -> respond.accept(description.orElse(offline)));
   }
 
   /**

@@ -1,5 +1,9 @@
 package io.tidemark.cluster.internal.node;
 
+import io.tidemark.internal.metadata.MetadataImage;
+import java.util.function.Consumer;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import akka.actor.Cancellable;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
@@ -16,9 +20,11 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Keeps a starting node unready until each running peer has reached it once. Otherwise a rolling
- * update could stop the next node while a peer still sends to this node's previous IP address. This
- * class is thread-safe.
+ * Probes a starting node's peers until each running one has reached the node once, and reports each
+ * contact to the broker, which stays fenced until then. It also keeps the node unready until then,
+ * which matters for a peer that came into service at the same moment as this node. Otherwise a
+ * rolling update could stop the next node while a peer still sends to this node's previous IP
+ * address. This class is thread-safe.
  *
  * <p>A peer counts as running unless the controller has fenced it or it is shutting down, so a peer
  * that has crashed or is paused delays the node by at most a session timeout. Once the check has
@@ -32,6 +38,7 @@ final class PeerContactCheck {
   private final List<String> configuredVoters;
   private final PeerContacts contacts;
   private final CompletableFuture<Cancellable> timer = new CompletableFuture<>();
+  private final Set<String> probedPeers = ConcurrentHashMap.newKeySet();
   private volatile boolean hasPassed;
 
   PeerContactCheck(ActorSystem<?> system, NodeMetadataCache metadata, List<String> voters) {
@@ -41,8 +48,12 @@ final class PeerContactCheck {
     this.contacts = PeerContacts.get(system);
   }
 
-  /** Contacts the peers periodically until the check has passed, and then runs the callback. */
-  void start(Runnable onPassed) {
+  /**
+   * Contacts the peers periodically until the check has passed.
+   *
+   * @param onReached receives the {@code host:port} of each peer that has reached this node
+   */
+  void start(Consumer<String> onReached, Runnable onPassed) {
     FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(system);
     var dispatcher = DispatcherSelector.fromConfig("tidemark.control-dispatcher");
     timer.complete(
@@ -51,16 +62,22 @@ final class PeerContactCheck {
             .scheduleWithFixedDelay(
                 Duration.ZERO,
                 INTERVAL,
-                failureMonitor.failNodeOnError(() -> check(onPassed)),
+                failureMonitor.failNodeOnError(() -> check(onReached, onPassed)),
                 system.dispatchers().lookup(dispatcher)));
   }
 
   /**
    * Probes the peers once, and ends the check if all running peers are known and have responded.
    */
-  private void check(Runnable onPassed) {
-    boolean knowsAllPeers = metadata.isReady() && hasJoined();
-    if (contacts.probe(requiredPeers()).isDone() && knowsAllPeers) {
+  private void check(Consumer<String> onReached, Runnable onPassed) {
+    boolean isInService = metadata.isReady();
+    List<String> peers = requiredPeers();
+    for (String peer : peers) {
+      if (probedPeers.add(peer)) {
+        contacts.probe(List.of(peer)).thenRun(() -> onReached.accept(peer));
+      }
+    }
+    if (contacts.probe(peers).isDone() && isInService) {
       hasPassed = true;
       timer.thenAccept(Cancellable::cancel);
       onPassed.run();
@@ -78,22 +95,17 @@ final class PeerContactCheck {
    */
   private List<String> requiredPeers() {
     List<String> peers = new ArrayList<>();
-    if (metadata.isReady()) {
-      metadata.image().brokers().values().stream()
+    MetadataImage image = metadata.image();
+    if (metadata.isRegistered(image)) {
+      image.brokers().values().stream()
           .filter(RegisteredBroker::isEligible)
           .forEach(broker -> peers.add(broker.address()));
     } else {
       // The node waits for the voters anyway, and should be able to name those that are silent.
       peers.addAll(metadata.voterAddressesOr(configuredVoters));
     }
-    if (!hasJoined()) {
-      peers.addAll(contacts.requiredToJoin());
-    }
     peers.removeIf(NodeAddresses.hostPort(system.address())::equals);
     return peers;
   }
 
-  private boolean hasJoined() {
-    return !Cluster.get(system).selfMember().status().equals(MemberStatus.removed());
-  }
 }

@@ -47,6 +47,10 @@ final class ReplicaActors {
     }
   }
 
+  boolean isRunning(PartitionId partition) {
+    return children.containsKey(partition);
+  }
+
   private ActorRef<ReplicaMessage> spawn(PartitionId partition) {
     ActorRef<ReplicaMessage> replica =
         context.spawn(

@@ -237,6 +237,7 @@ public final class BrokerLiveness {
    */
   private boolean mayUnfence(RegisteredBroker broker, Heartbeat request) {
     return broker.fenced()
+        && !request.wantFence()
         && !broker.shuttingDown()
         && request.metadataOffset() >= sessions.statusOffset(broker.id())
         && request.metadataOffset() > broker.epoch();

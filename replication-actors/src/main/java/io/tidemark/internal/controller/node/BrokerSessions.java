@@ -73,11 +73,6 @@ public final class BrokerSessions {
     RESTARTED
   }
 
-  /** Returns the current time on a clock that stands still while the controller is paused. */
-  public long runningNanos(long nowNanos) {
-    return pauses.runningNanos(nowNanos);
-  }
-
   /** Gives a full session timeout to a broker that registered with an earlier controller. */
   public void inheritSession(int brokerId, long nowNanos) {
     sessions.put(

@@ -17,7 +17,6 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -150,24 +149,16 @@ public record NewPartitions(
     IntPredicate mayLead = id -> image.mayLead(id, topic);
     PartitionLeaderElection election =
         new PartitionLeaderElection(image.brokers(), topicImage.config(), mayLead);
-    PartitionLeaderElection amongMembers =
-        new PartitionLeaderElection(withOutsidersFenced(image), topicImage.config(), mayLead);
     List<Integer> leaders = possibleLeaders(image);
     boolean isPinned = !assignment.isEmpty();
     int nextPartition = topicImage.partitions();
     for (List<Integer> replicas :
-        assignment.isEmpty() ? placeOn(preferMembers(image), topicImage.id(), image) : assignment) {
+        assignment.isEmpty() ? placeOn(candidates(image), topicImage.id(), image) : assignment) {
       List<Integer> placed = withRequiredBroker(requiredBroker, replicas, image);
       if (TopicName.isInternal(topic) && Collections.disjoint(placed, leaders)) {
         placed = withRequiredBroker(leaders.get(nextPartition % leaders.size()), placed, image);
       }
-      PartitionState state = amongMembers.initialState(placed, isPinned);
-      // If the members cannot accept writes by themselves, the partition has to wait for a join
-      // anyway. That is usual in a new cluster, whose first leaders should be spread evenly.
-      if (state.leader() == PartitionState.NO_LEADER
-          || state.isr().size() < topicImage.config().minIsr(placed.size())) {
-        state = election.initialState(placed, isPinned);
-      }
+      PartitionState state = election.initialState(placed, isPinned);
       changes.add(new PartitionChanged(new PartitionId(topicImage.id(), nextPartition++), state));
     }
   }
@@ -178,32 +169,6 @@ public record NewPartitions(
         .filter(broker -> broker.isEligible() && image.mayLead(broker.id(), topic))
         .map(RegisteredBroker::id)
         .toList();
-  }
-
-  /**
-   * Returns the brokers, with those marked as fenced that have not joined the Akka cluster. They
-   * cannot run replicas yet, which a stale DNS answer can prolong by a minute, so a new partition
-   * must not wait for them. {@code LeaderRebalancer} gives them their leaderships once they are in
-   * sync.
-   */
-  private static Map<Integer, RegisteredBroker> withOutsidersFenced(MetadataImage image) {
-    Map<Integer, RegisteredBroker> brokers = new HashMap<>(image.brokers());
-    brokers.replaceAll(
-        (id, broker) ->
-            isMember(broker, image) ? broker : broker.asFenced(/* sessionExpired= */ false));
-    return brokers;
-  }
-
-  /** Returns the candidates for replicas, but only members of the Akka cluster if they suffice. */
-  private List<RegisteredBroker> preferMembers(MetadataImage image) {
-    List<RegisteredBroker> candidates = candidates(image);
-    List<RegisteredBroker> members =
-        candidates.stream().filter(it -> it.isEligible() && isMember(it, image)).toList();
-    return members.size() >= replicationFactor ? members : candidates;
-  }
-
-  private static boolean isMember(RegisteredBroker broker, MetadataImage image) {
-    return image.nodes().recognizedCluster().hasMember(broker.uid());
   }
 
   /**

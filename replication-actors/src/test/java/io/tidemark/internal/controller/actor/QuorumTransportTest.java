@@ -191,7 +191,7 @@ class QuorumTransportTest {
                 /* brokerId= */ 1,
                 /* brokerEpoch= */ 5,
                 /* metadataOffset= */ 7,
-                /* wantShutdown= */ false,
+                /* wantFence= */ false, /* wantShutdown= */ false,
                 /* loaded= */ List.of(),
                 ClockReading.NONE),
             remote.narrow());

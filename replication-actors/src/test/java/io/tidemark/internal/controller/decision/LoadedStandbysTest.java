@@ -52,7 +52,7 @@ class LoadedStandbysTest {
             node,
             cluster.brokerEpoch(node),
             cluster.image.nextOffset(),
-            false,
+            /* wantFence= */ false, /* wantShutdown= */ false,
             List.of(partition),
             ClockReading.NONE));
   }

@@ -56,6 +56,25 @@ class BrokerLivenessTest {
     assertTrue(broker(1).fenced());
   }
 
+  @Test
+  void a_fenced_broker_stays_fenced_while_its_heartbeats_want_the_fence() {
+    controller.reportCrash(2);
+
+    controller.request(
+        new Heartbeat(
+            /* brokerId= */ 2,
+            controller.brokerEpoch(2),
+            controller.image.nextOffset(),
+            /* wantFence= */ true,
+            /* wantShutdown= */ false,
+            /* loaded= */ List.of(),
+            ClockReading.NONE));
+    assertTrue(broker(2).fenced());
+
+    controller.heartbeat(2);
+    assertFalse(broker(2).fenced());
+  }
+
   /** Broker 1 sends heartbeats and asks for its lease. Each second adds metadata. */
   private void runWithOffsets(int seconds, LongSupplier offsetOfBroker1) {
     for (int i = 0; i < seconds; i++) {
@@ -73,7 +92,7 @@ class BrokerLivenessTest {
             /* brokerId= */ 1,
             controller.brokerEpoch(1),
             offsetOfBroker1,
-            /* wantShutdown= */ false,
+            /* wantFence= */ false, /* wantShutdown= */ false,
             /* loaded= */ List.of(),
             ClockReading.NONE));
   }
@@ -130,7 +149,7 @@ class BrokerLivenessTest {
             /* brokerId= */ 1,
             controller.brokerEpoch(1),
             behind,
-            /* wantShutdown= */ true,
+            /* wantFence= */ false, /* wantShutdown= */ true,
             /* loaded= */ List.of(),
             ClockReading.NONE));
 

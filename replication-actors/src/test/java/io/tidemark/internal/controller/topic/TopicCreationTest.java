@@ -20,8 +20,6 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
 class TopicCreationTest {
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
@@ -46,100 +44,6 @@ class TopicCreationTest {
     PartitionId partition = controller.createTopic("orders", 3, Map.of());
     assertEquals(3, controller.state(partition).replicas().size());
     assertFalse(controller.state(partition).isr().contains(2));
-  }
-
-  /** Returns a controller whose brokers differ in the UIDs of their actor systems. */
-  private static ControllerFixture withDistinctProcesses(int... brokers) {
-    ControllerFixture fixture = ControllerFixture.withBrokers();
-    for (int id : brokers) {
-      fixture.restartCleanly(id, /* incarnation= */ id);
-    }
-    return fixture;
-  }
-
-  @Test
-  void a_restarted_broker_is_left_out_of_a_new_isr_until_it_is_back_in_the_akka_cluster() {
-    ControllerFixture cluster = withDistinctProcesses(1, 2, 3).withAkkaClusterOf(1, 2, 3);
-    cluster.createTopic("old", 3, Map.of());
-    cluster.reportCrash(2);
-    cluster.restartCleanly(2, /* incarnation= */ 22);
-    assertFalse(cluster.image.brokers().get(2).fenced());
-
-    PartitionId whileOutside = cluster.createTopic("early", 3, Map.of());
-    cluster.withAkkaClusterOf(1, 2);
-    PartitionId afterJoining = cluster.createTopic("late", 3, Map.of());
-
-    assertFalse(cluster.state(whileOutside).isr().contains(2));
-    assertTrue(cluster.state(afterJoining).isr().contains(2));
-  }
-
-  @ParameterizedTest
-  @CsvSource({"1, false", "2, false", "3, true"})
-  void a_new_broker_outside_the_akka_cluster_leads_nothing_and_gets_only_the_replicas_that_it_must(
-      int replicationFactor, boolean getsReplicas) {
-    ControllerFixture cluster = withDistinctProcesses(1, 2, 3).withAkkaClusterOf(1, 2);
-
-    cluster.request(
-        new CreateTopic(cluster.newTopicId(), "orders", 6, replicationFactor, Map.of()));
-
-    assertEquals(getsReplicas, !cluster.image.partitionsOn(3).isEmpty());
-    for (PartitionId partition : cluster.image.partitionsOf("orders")) {
-      assertTrue(List.of(1, 2).contains(cluster.state(partition).leader()));
-      assertFalse(cluster.state(partition).isr().contains(3));
-    }
-  }
-
-  @Test
-  void a_new_cluster_spreads_its_first_leaders_but_replaces_one_that_does_not_join_in_time() {
-    ControllerFixture cluster = withDistinctProcesses(1, 2, 3).withAkkaClusterOf(1);
-    cluster.request(new CreateTopic(cluster.newTopicId(), "orders", 3, 3, Map.of()));
-    cluster.run(4 * ControllerFixture.SECOND, 1, 2, 3);
-    assertEquals(List.of(1, 2, 3), leadersOfOrders(cluster));
-
-    cluster.withAkkaClusterOf(1, 2).run(2 * ControllerFixture.SECOND, 1, 2, 3);
-
-    assertEquals(List.of(1, 2), leadersOfOrders(cluster));
-  }
-
-  @Test
-  void the_first_leaders_stay_spread_if_the_akka_cluster_forms_late() {
-    ControllerFixture cluster = withDistinctProcesses(1, 2, 3);
-    cluster.request(new CreateTopic(cluster.newTopicId(), "orders", 3, 3, Map.of()));
-    cluster.run(10 * ControllerFixture.SECOND, 1, 2, 3);
-
-    cluster.withAkkaClusterOf(1, 2).run(ControllerFixture.SECOND, 1, 2, 3);
-
-    assertEquals(List.of(1, 2, 3), leadersOfOrders(cluster));
-  }
-
-  @Test
-  void a_leader_outside_the_akka_cluster_stays_while_too_few_members_could_accept_writes() {
-    ControllerFixture cluster = withDistinctProcesses(1, 2, 3).withAkkaClusterOf(1);
-    cluster.request(new CreateTopic(cluster.newTopicId(), "orders", 3, 3, Map.of()));
-
-    cluster.run(10 * ControllerFixture.SECOND, 1, 2, 3);
-
-    assertEquals(List.of(1, 2, 3), leadersOfOrders(cluster));
-  }
-
-  @Test
-  void a_pause_of_the_controller_does_not_count_towards_the_time_that_a_leader_has_to_join() {
-    ControllerFixture cluster = withDistinctProcesses(1, 2, 3).withAkkaClusterOf(1);
-    cluster.request(new CreateTopic(cluster.newTopicId(), "orders", 3, 3, Map.of()));
-    cluster.withAkkaClusterOf(1, 2).run(ControllerFixture.SECOND, 1, 2, 3);
-
-    cluster.pause(10 * ControllerFixture.SECOND);
-    cluster.tick();
-
-    assertEquals(List.of(1, 2, 3), leadersOfOrders(cluster));
-  }
-
-  private static List<Integer> leadersOfOrders(ControllerFixture cluster) {
-    return cluster.image.partitionsOf("orders").stream()
-        .map(partition -> cluster.state(partition).leader())
-        .distinct()
-        .sorted()
-        .toList();
   }
 
   @Test

@@ -51,6 +51,9 @@ public enum ClusterInvariant {
   /** A replica with all committed records is removed only if another such replica is running. */
   LAST_RUNNING_COPY_IS_KEPT,
 
+  /** A starting broker is unfenced only after the peers that are in service have reached it. */
+  STARTING_BROKER_WAITS_FOR_ITS_PEERS,
+
   /** A log's list of leader epochs is strictly increasing, and agrees with the log's batches. */
   LEADER_EPOCHS_MATCH_BATCHES,
 

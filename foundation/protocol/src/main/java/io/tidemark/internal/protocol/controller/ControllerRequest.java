@@ -188,6 +188,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * Keeps a broker's session alive, and reports the broker's state to the controller.
    *
    * @param metadataOffset how much of the metadata log the broker has applied
+   * @param wantFence whether it asks not to be unfenced yet, because it is starting and a peer has
+   *     not reached it. This never fences a broker that is in service
    * @param wantShutdown whether it requests a controlled shutdown: it wants to hand over its
    *     leaderships
    * @param loaded partitions whose hot standbys on this broker could lead at once
@@ -196,6 +198,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       int brokerId,
       long brokerEpoch,
       long metadataOffset,
+      boolean wantFence,
       boolean wantShutdown,
       List<PartitionId> loaded,
       ClockReading clock)
