@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 
 /**
  * The Akka extension that runs a Tidemark node, which acts as a broker and, if it is one of the
- * voters, takes part in the controller quorum. The actor system must be a member of an Akka
- * cluster, or be about to join one. This class is thread-safe.
+ * voters, takes part in the controller quorum. The actor system must have the provider {@code
+ * cluster}, but topics and state machines do not depend on Akka's membership. This class is
+ * thread-safe.
  *
  * <pre>{@code
  * Tidemark node = Tidemark.get(system);
@@ -150,10 +151,11 @@ public final class Tidemark implements Extension {
 
   /**
    * Returns whether the controller has accepted this node and has been heard from within the last
-   * six seconds, and whether this node can run replicas and is a member of the Akka cluster that
-   * the controller quorum recognizes. The result is false after the node has failed or stopped, and
-   * while the cluster is being restored from {@code tidemark.restore.from}. This method never
-   * blocks, so it is suitable for readiness checks.
+   * six seconds. If the application has a downing provider, fast failover, sharded actors or
+   * singletons, this node must also be a member of the Akka cluster that the controller quorum
+   * recognizes. The result is false after the node has failed or stopped, and while the cluster is
+   * being restored from {@code tidemark.restore.from}. This method never blocks, so it is suitable
+   * for readiness checks.
    */
   public boolean isReady() {
     return node.isReady();
@@ -227,9 +229,9 @@ public final class Tidemark implements Extension {
    * seed nodes or another bootstrap mechanism. The node joins only after the controller has
    * accepted it as a broker.
    *
-   * @param restartNode called if this node turns out not to be in the recognized Akka cluster, for
-   *     example because it was cut off while all other nodes restarted. The node has then downed
-   *     itself. The function should terminate the actor system and arrange for a new one to start
+   * @param restartNode called if this node has downed itself, because it is not in the recognized
+   *     Akka cluster although its application needs that, or because a quarantine has locked it
+   *     out. The function should terminate the actor system and arrange for a new one to start
    */
   public void joinCluster(Runnable restartNode) {
     node.joinCluster(restartNode);

@@ -7,10 +7,14 @@ import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.Cluster;
+import akka.cluster.typed.ClusterSingleton;
+import akka.cluster.typed.SingletonActor;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.protocol.metadata.RecognizedCluster;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,6 +36,9 @@ class OneAkkaClusterTest {
   private final List<Integer> ports = FreePorts.find(2);
   private final Map<Integer, ActorSystem<Void>> nodes = new HashMap<>();
 
+  /** With a provider, a node's readiness includes its membership, which these tests observe. */
+  private String downingProvider = "akka.cluster.sbr.SplitBrainResolverProvider";
+
   private Tidemark start(int id) {
     var config =
         ConfigFactory.parseMap(
@@ -40,6 +48,8 @@ class OneAkkaClusterTest {
                     // Terminating the actor system then resembles a crash.
                     "akka.coordinated-shutdown.run-by-actor-system-terminate",
                     false,
+                    "akka.cluster.downing-provider-class",
+                    downingProvider,
                     "tidemark.broker",
                     Map.of("id", id, "storage", id == 1),
                     "tidemark.ports",
@@ -93,6 +103,25 @@ class OneAkkaClusterTest {
   }
 
   @Test
+  void a_node_in_a_second_cluster_serves_topics_and_shuts_down_only_when_it_starts_a_singleton() {
+    downingProvider = "";
+    Tidemark first = startWithJoinCluster(1);
+    Awaitility.await().atMost(Duration.ofSeconds(90)).until(() -> epochAt(first) == 1);
+    Tidemark stray = startWithSeedNode(2, 2);
+    long strayUid = Cluster.get(stray.system()).selfUniqueAddress().longUid();
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(90))
+        .until(() -> recognizedAt(stray).excludes(strayUid));
+
+    await(stray.whenReady());
+    await(stray.client().createTopic("orders", 1, 1, Map.of()));
+    assertEquals(Optional.empty(), CoordinatedShutdown.get(stray.system()).getShutdownReason());
+
+    ClusterSingleton.get(stray.system()).init(SingletonActor.of(Behaviors.ignore(), "billing"));
+    await(stray.system().getWhenTerminated());
+  }
+
+  @Test
   void restarted_voters_join_the_cluster_that_another_node_has_kept_alive() {
     await(startWithSeedNode(1, 1).whenReady());
     Tidemark survivor = startWithJoinCluster(2);
@@ -119,7 +148,11 @@ class OneAkkaClusterTest {
   }
 
   private static long epochAt(Tidemark node) {
-    return Node.of(node.system()).broker().image().nodes().recognizedCluster().epoch();
+    return recognizedAt(node).epoch();
+  }
+
+  private static RecognizedCluster recognizedAt(Tidemark node) {
+    return Node.of(node.system()).broker().image().nodes().recognizedCluster();
   }
 
   private static <T> T await(CompletionStage<T> stage) {

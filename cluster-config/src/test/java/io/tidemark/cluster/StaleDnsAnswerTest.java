@@ -59,7 +59,7 @@ class StaleDnsAnswerTest {
 
     newNode = start(2, NEW_NODE_NAME);
 
-    await(() -> !PeerContacts.get(newNode).requiredToJoin().isEmpty());
+    await(() -> PeerContacts.get(newNode).isHeldOutsideOfCluster());
     String stalePeerOnly = "[127.0.0.1:%s]".formatted(ports.get(1));
     await(() -> Node.of(newNode).readiness().reasonNotReady().orElse("").contains(stalePeerOnly));
     assertThat(isReady(newNode)).isFalse();

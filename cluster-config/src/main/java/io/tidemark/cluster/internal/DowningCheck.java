@@ -15,6 +15,12 @@ public final class DowningCheck {
 
   private DowningCheck() {}
 
+  /** Returns whether a downing provider or fast failover removes dead members. */
+  public static boolean isConfigured(Config config) {
+    return !config.getString(PROVIDER_PATH).isEmpty()
+        || config.getStringList("akka.cluster.roles").contains(HostSettingsCheck.FAILOVER_ROLE);
+  }
+
   /**
    * Checks that the application has chosen a downing provider or fast failover.
    *
@@ -22,9 +28,7 @@ public final class DowningCheck {
    * @throws IllegalArgumentException with the line to add for each of the two choices
    */
   public static void require(Config config, String feature) {
-    boolean hasFastFailover =
-        config.getStringList("akka.cluster.roles").contains(HostSettingsCheck.FAILOVER_ROLE);
-    if (!hasFastFailover && config.getString(PROVIDER_PATH).isEmpty()) {
+    if (!isConfigured(config)) {
       throw new IllegalArgumentException(
           ("%s needs a downing provider or fast failover, but %s is empty, so the sharded actors of"
                   + " a crashed node would never start on another node. On all members, either set"

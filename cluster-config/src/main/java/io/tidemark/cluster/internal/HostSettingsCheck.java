@@ -12,8 +12,7 @@ import java.util.List;
 /**
  * Checks at startup that the application has not overridden Akka settings that a node requires. The
  * application's settings override {@code tidemark-node.conf}, so a line such as {@code
- * akka.cluster.roles = [backend]} would otherwise remove Tidemark's own cluster roles, and silently
- * keep all replicas from starting.
+ * akka.cluster.roles = [backend]} would otherwise remove Tidemark's own cluster roles in silence.
  */
 public final class HostSettingsCheck {
   /** The cluster role of the members that run a Tidemark node. */
@@ -148,12 +147,6 @@ public final class HostSettingsCheck {
   /** Describes the application's choices that a node accepts, but that can make it unavailable. */
   public static List<String> warnings(Config config) {
     List<String> warnings = new ArrayList<>();
-    if (config.getString("akka.cluster.downing-provider-class").isEmpty()) {
-      warnings.add(
-          "akka.cluster.downing-provider-class is empty. While a dead member stays in the Akka"
-              + " cluster, restarted nodes cannot join it. Down dead members yourself,"
-              + " or enable the split brain resolver");
-    }
     long neededRestarts = restartsWhileAPeerIsDown(config);
     if (config.getInt(MAX_RESTARTS_PATH) < neededRestarts) {
       warnings.add(

@@ -84,6 +84,7 @@ public final class PeerCrashDetector {
   private final Map<Integer, Link> links = new HashMap<>();
 
   private final Set<Integer> deadBrokerIds = ConcurrentHashMap.newKeySet();
+  private final Set<Link> connectedLinks = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates a detector, and opens the port on which the peers watch this node.
@@ -114,6 +115,11 @@ public final class PeerCrashDetector {
    */
   public Set<Integer> deadBrokerIds() {
     return Set.copyOf(deadBrokerIds);
+  }
+
+  /** Returns whether the broker's process has shown in the last few seconds that it is running. */
+  public boolean isAlive(int brokerId) {
+    return connectedLinks.stream().anyMatch(link -> link.brokerId == brokerId);
   }
 
   /**
@@ -207,6 +213,7 @@ public final class PeerCrashDetector {
               opened -> {
                 opened.keepIdle();
                 link.hasCompletedHandshake = true;
+                connectedLinks.add(link);
                 deadBrokerIds.remove(link.brokerId);
                 // After a false alarm, a real crash must be reported again.
                 link.isCrashReported = false;
@@ -226,6 +233,7 @@ public final class PeerCrashDetector {
    * connections.
    */
   private void handleDisconnect(Link link, FramedConnection connection, InetSocketAddress address) {
+    connectedLinks.remove(link);
     if (connection.wasConnected()) {
       link.reachedAddress = address;
     }

@@ -32,11 +32,7 @@ class HostSettingsCheckTest {
   }
 
   @ParameterizedTest
-  @CsvSource({
-    "akka.cluster.downing-provider-class, '\"\"'",
-    "akka.remote.artery.advanced.outbound-max-restarts, 5",
-    "akka.version, 0.9.1"
-  })
+  @CsvSource({"akka.remote.artery.advanced.outbound-max-restarts, 5", "akka.version, 0.9.1"})
   void a_risky_application_setting_causes_one_warning_that_names_the_setting(
       String path, String value) {
     assertThat(HostSettingsCheck.warnings(included(path + " = " + value)))

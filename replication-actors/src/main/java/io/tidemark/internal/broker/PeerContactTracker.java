@@ -45,6 +45,7 @@ final class PeerContactTracker {
   boolean wantsFence(MetadataImage image) {
     return !hasBeenUnfenced
         && image.brokers().values().stream()
-            .anyMatch(it -> it.id() != self && it.isEligible() && !reachedBy.contains(it.address()));
+            .anyMatch(
+                it -> it.id() != self && it.isEligible() && !reachedBy.contains(it.address()));
   }
 }

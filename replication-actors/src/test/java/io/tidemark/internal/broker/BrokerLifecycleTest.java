@@ -73,7 +73,8 @@ class BrokerLifecycleTest {
             /* brokerId= */ 1,
             /* brokerEpoch= */ 5,
             /* metadataOffset= */ 7,
-            /* wantFence= */ false, /* wantShutdown= */ false,
+            /* wantFence= */ false,
+            /* wantShutdown= */ false,
             /* loaded= */ List.of(),
             ClockReading.NONE),
         nextRequest(0).request());
@@ -157,7 +158,8 @@ class BrokerLifecycleTest {
             /* brokerId= */ 1,
             /* brokerEpoch= */ 5,
             /* metadataOffset= */ 7,
-            /* wantFence= */ false, /* wantShutdown= */ true,
+            /* wantFence= */ false,
+            /* wantShutdown= */ true,
             /* loaded= */ List.of(),
             ClockReading.NONE),
         wanting.request());
@@ -199,7 +201,9 @@ class BrokerLifecycleTest {
     restarted.handleResponse(
         requestId, new ControllerResponse.Failed(ErrorCode.STALE_BROKER_EPOCH, ""), FRESH, 0);
 
-    RegisterBroker again = (RegisterBroker) restarted.pollRequest(7, /* wantFence= */ false, 0).orElseThrow().request();
+    RegisterBroker again =
+        (RegisterBroker)
+            restarted.pollRequest(7, /* wantFence= */ false, 0).orElseThrow().request();
     assertFalse(again.clean());
     assertEquals(lostLogs, again.lost());
   }

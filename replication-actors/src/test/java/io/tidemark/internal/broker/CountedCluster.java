@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker;
 
-import java.util.stream.IntStream;
 import io.tidemark.internal.controller.ControllerCore;
 import io.tidemark.internal.controller.ControllerSettings;
 import io.tidemark.internal.controller.decision.ControllerEffect;
@@ -36,6 +35,7 @@ import java.util.Queue;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
  * The cores of a controller, three brokers and their replicas, with counters. Unlike the simulator

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 /** Broker 3 restarts while brokers 1 and 2 are in service. */
 class PeerContactTrackerTest {
-  private static final long NEW_PROCESS = 33;
+  private static final int NEW_PROCESS = 33;
 
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
   private final PeerContactTracker contacts = new PeerContactTracker(3, new UUID(3, NEW_PROCESS));

@@ -448,7 +448,8 @@ class ControllerCoreTest {
         broker,
         epoch,
         offset,
-        /* wantFence= */ false, /* wantShutdown= */ false,
+        /* wantFence= */ false,
+        /* wantShutdown= */ false,
         /* loaded= */ List.of(),
         ClockReading.NONE);
   }

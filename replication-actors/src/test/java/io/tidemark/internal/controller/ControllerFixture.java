@@ -395,7 +395,8 @@ public final class ControllerFixture {
                 id,
                 brokerEpoch(id),
                 image.nextOffset(),
-                /* wantFence= */ false, /* wantShutdown= */ false,
+                /* wantFence= */ false,
+                /* wantShutdown= */ false,
                 /* loaded= */ List.of(),
                 ClockReading.NONE));
   }
@@ -407,7 +408,8 @@ public final class ControllerFixture {
                 id,
                 brokerEpoch(id),
                 image.nextOffset(),
-                /* wantFence= */ false, /* wantShutdown= */ true,
+                /* wantFence= */ false,
+                /* wantShutdown= */ true,
                 /* loaded= */ List.of(),
                 ClockReading.NONE));
   }

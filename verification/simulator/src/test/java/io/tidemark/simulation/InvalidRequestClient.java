@@ -103,7 +103,8 @@ final class InvalidRequestClient {
         broker,
         brokerEpoch,
         metadataOffset,
-        /* wantFence= */ false, /* wantShutdown= */ false,
+        /* wantFence= */ false,
+        /* wantShutdown= */ false,
         /* loaded= */ List.of(),
         ClockReading.NONE);
   }

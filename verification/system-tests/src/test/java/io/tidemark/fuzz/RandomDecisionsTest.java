@@ -140,7 +140,13 @@ class RandomDecisionsTest {
             (id, it) ->
                 sendToController(
                     new ControllerRequest.Heartbeat(
-                        id, it.epoch(), image.nextOffset(), /* wantFence= */ false, /* wantShutdown= */ false, List.of(), ClockReading.NONE)));
+                        id,
+                        it.epoch(),
+                        image.nextOffset(),
+                        /* wantFence= */ false,
+                        /* wantShutdown= */ false,
+                        List.of(),
+                        ClockReading.NONE)));
   }
 
   private Response sendToController(ControllerRequest request) {

@@ -3,8 +3,10 @@ package io.tidemark.cluster.internal.join;
 import akka.actor.Address;
 import akka.actor.AddressFromURIString;
 import akka.actor.CoordinatedShutdown;
+import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.eventstream.EventStream;
 import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
@@ -14,35 +16,51 @@ import akka.cluster.Cluster;
 import akka.cluster.ClusterEvent.CurrentClusterState;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
+import akka.remote.artery.ThisActorSystemQuarantinedEvent;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.NodeAddresses;
+import io.tidemark.cluster.internal.NodeMetadataCache;
+import io.tidemark.cluster.internal.PeerCrashDetector;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.Effect;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.Status;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.View;
 import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.channel.artery.RemovedPeers;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
+import org.slf4j.Logger;
 
 /**
- * Runs {@link ClusterJoinCore} on every node, so that the node either becomes a member of the Akka
- * cluster that the controller quorum recognizes, or restarts. It reads only the node's own copies
- * of the metadata and of Akka's membership, and sends nothing while they agree.
+ * Runs {@link ClusterJoinCore} on every node, so that the node becomes a member of the Akka cluster
+ * that the controller quorum recognizes. It reads only the node's own copies of the metadata and of
+ * Akka's membership, and sends nothing while they agree.
+ *
+ * <p>It shuts the node down in two cases, which only a restart can end: the quorum has excluded a
+ * node whose application needs the membership, or a quarantine has locked the node out.
  */
-final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
+final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> {
   static final String NAME = "tidemark-join";
 
   private static final Duration NEWCOMER_INTERVAL = Duration.ofMillis(50);
   private static final Duration MEMBER_INTERVAL = Duration.ofMillis(500);
+
+  /**
+   * After this time, a node that is still outside may stay there for days, and checks less often.
+   */
+  private static final Duration NEWCOMER_TIME = Duration.ofSeconds(30);
 
   /**
    * The time that is added to Akka's configured downing time, to allow for the failure detector's
@@ -50,31 +68,40 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
    */
   private static final Duration DOWNING_MARGIN = Duration.ofSeconds(7);
 
-  record Check() {}
+  sealed interface Command {}
+
+  private record Check() implements Command {}
+
+  private record QuarantinedBy(Address peer) implements Command {}
 
   /**
    * The parts of the node that this actor uses.
    *
-   * @param deadBrokerIds returns the IDs of the brokers whose hosts refuse connections to them
    * @param restartNode returns the argument of {@code Tidemark.joinCluster}, if that was called
    */
   record NodeContext(
+      NodeMetadataCache metadata,
       BrokerApi broker,
-      Supplier<Set<Integer>> deadBrokerIds,
+      PeerCrashDetector peers,
+      DeadMemberReporter deadMembers,
+      BooleanSupplier isMembershipNeeded,
       Supplier<Optional<Runnable>> restartNode) {}
 
-  private final TimerScheduler<Check> timers;
+  private final Logger log = EscapingLogger.of(ClusterJoinActor.class);
+  private final TimerScheduler<Command> timers;
   private final NodeContext node;
   private final ActorSystem<?> system;
   private final Cluster cluster;
   private final ClusterJoinCore.Setup setup;
   private final ClusterJoinCore core;
+  private final QuarantineCheck quarantine = new QuarantineCheck(System.nanoTime());
   private boolean hasJoined;
+  private boolean isExcluded;
+  private boolean isRestarting;
 
   private ClusterJoinActor(
-      ActorContext<Check> context, TimerScheduler<Check> timers, NodeContext node) {
+      ActorContext<Command> context, TimerScheduler<Command> timers, NodeContext node) {
     super(context);
-    context.setLoggerName(ClusterJoinActor.class);
     this.timers = timers;
     this.node = node;
     this.system = context.getSystem();
@@ -92,9 +119,16 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
             downingTime.toNanos(),
             cluster.getSelfRoles().contains(HostSettingsCheck.FAILOVER_ROLE));
     this.core = new ClusterJoinCore(setup);
+    ActorRef<ThisActorSystemQuarantinedEvent> adapter =
+        context.messageAdapter(
+            ThisActorSystemQuarantinedEvent.class,
+            event -> new QuarantinedBy(event.remoteAddress().address()));
+    system
+        .eventStream()
+        .tell(new EventStream.Subscribe<>(ThisActorSystemQuarantinedEvent.class, adapter));
   }
 
-  static Behavior<Check> create(NodeContext node) {
+  static Behavior<Command> create(NodeContext node) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
@@ -105,15 +139,23 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
   }
 
   @Override
-  public Receive<Check> createReceive() {
-    return newReceiveBuilder().onMessage(Check.class, this::onCheck).build();
+  public Receive<Command> createReceive() {
+    return newReceiveBuilder()
+        .onMessage(Check.class, this::onCheck)
+        .onMessage(QuarantinedBy.class, this::onQuarantined)
+        .build();
+  }
+
+  private Behavior<Command> onQuarantined(QuarantinedBy notice) {
+    quarantine.recordQuarantine(List.of(NodeAddresses.hostPort(notice.peer())), System.nanoTime());
+    return this;
   }
 
   /**
    * Lets the core compare the metadata with Akka's membership, executes the resulting effects, and
    * schedules the next check.
    */
-  private Behavior<Check> onCheck(Check check) {
+  private Behavior<Command> onCheck(Check check) {
     MetadataImage metadata = node.broker().image();
     View view = readView();
     // During a shutdown, all members disappear from the view, and a restart is not wanted. This is
@@ -122,13 +164,49 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
         view.status() == Status.DOWN
             ? CoordinatedShutdown.get(system).getShutdownReason().isPresent()
             : FatalFailureMonitor.get(system).isShuttingDown();
-    if (!isShuttingDown) {
-      core.decide(metadata, view, node.deadBrokerIds().get(), System.nanoTime())
-          .forEach(this::execute);
+    if (!isShuttingDown && !isRestarting) {
+      long nowNanos = System.nanoTime();
+      core.decide(metadata, view, node.peers().deadBrokerIds(), nowNanos).forEach(this::execute);
+      node.deadMembers().update(metadata, setup.downingTimeNanos(), nowNanos);
+      // A node that is down has already been dealt with as the application's settings say.
+      if (view.status() != Status.DOWN) {
+        restartIfNecessary(metadata, nowNanos);
+      }
     }
     boolean isMember = hasJoined && metadata.nodes().recognizedCluster().hasMember(setup.uid());
-    timers.startSingleTimer(check, isMember ? MEMBER_INTERVAL : NEWCOMER_INTERVAL);
+    boolean isNewcomer = !isMember && system.uptime() < NEWCOMER_TIME.toSeconds();
+    timers.startSingleTimer(check, isNewcomer ? NEWCOMER_INTERVAL : MEMBER_INTERVAL);
     return this;
+  }
+
+  private void restartIfNecessary(MetadataImage metadata, long nowNanos) {
+    quarantine.recordQuarantine(findRunningButQuarantinedPeers(metadata), nowNanos);
+    List<String> lockedOutBy =
+        quarantine.findLockout(!node.metadata().isControllerSilent(), nowNanos);
+    if (!lockedOutBy.isEmpty()) {
+      downSelfForRestart(
+          ("it has no controller, and Akka's remoting has quarantined the connections to %s. That"
+                  + " follows a removal from the Akka cluster or a very long network partition")
+              .formatted(lockedOutBy));
+    } else if (isExcluded && node.isMembershipNeeded().getAsBoolean()) {
+      downSelfForRestart(
+          "it is not in the Akka cluster that the controller quorum recognizes. That cluster has"
+              + " removed it, or was formed without it");
+    }
+  }
+
+  /** Returns the running peers that this node has quarantined, which therefore send no notice. */
+  private List<String> findRunningButQuarantinedPeers(MetadataImage metadata) {
+    return metadata.brokers().values().stream()
+        .filter(it -> node.peers().isAlive(it.id()))
+        .map(RegisteredBroker::address)
+        .filter(it -> RemovedPeers.contains(system, addressOf(it)))
+        .toList();
+  }
+
+  private Address addressOf(String hostAndPort) {
+    Address self = cluster.selfAddress();
+    return AddressFromURIString.parse(self.protocol() + "://" + self.system() + "@" + hostAndPort);
   }
 
   /**
@@ -178,12 +256,16 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
     if (effect instanceof Effect.SendToController send) {
       node.broker().sendToController(Caller.APPLICATION, send.request(), response -> {});
     } else if (effect instanceof Effect.Join join) {
-      Address selfAddress = cluster.selfAddress();
-      cluster.join(
-          AddressFromURIString.parse(
-              selfAddress.protocol() + "://" + selfAddress.system() + "@" + join.address()));
+      cluster.join(addressOf(join.address()));
     } else if (effect instanceof Effect.Restart) {
-      downSelfForRestart();
+      isExcluded = true;
+      if (!node.isMembershipNeeded().getAsBoolean()) {
+        log.warn(
+            "The node at {} is not in the Akka cluster that the controller quorum recognizes, and"
+                + " can join it only after a restart. It keeps running, because topics and state"
+                + " machines do not depend on that",
+            setup.address());
+      }
     } else {
       throw new IllegalArgumentException("unknown effect " + effect);
     }
@@ -193,13 +275,13 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
    * Shuts the node down like any downed member. Downing stops its singletons at once, whereas a
    * graceful shutdown would hand them over to other members of the wrong cluster.
    */
-  private void downSelfForRestart() {
-    EscapingLogger.of(getContext().getLog())
-        .warn(
-            "The node at {} downs itself and must be restarted, because it is not in the Akka"
-                + " cluster that the controller quorum recognizes. That cluster has removed it, or"
-                + " was formed without it. After the restart, it can join that cluster",
-            setup.address());
+  private void downSelfForRestart(String reason) {
+    isRestarting = true;
+    log.warn(
+        "The node at {} downs itself and must be restarted, because {}. After the restart, it can"
+            + " join the others",
+        setup.address(),
+        reason);
     cluster.down(cluster.selfAddress());
     if (system.settings().config().getBoolean("akka.cluster.run-coordinated-shutdown-when-down")) {
       // Start the shutdown here, so that the callback cannot give it another reason and exit code.
@@ -212,8 +294,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Check> {
     CompletableFuture.runAsync(restartNode, ApplicationDispatcher.pool(system))
         .exceptionally(
             failure -> {
-              EscapingLogger.of(ClusterJoinActor.class)
-                  .error("The function that was passed to joinCluster has failed", failure);
+              log.error("The function that was passed to joinCluster has failed", failure);
               return null;
             });
   }

@@ -47,7 +47,10 @@ public final class ClusterJoinCore {
     /** Joins the member at this {@code host:port}. The node's own address forms a new cluster. */
     record Join(String address) implements Effect {}
 
-    /** Stops this node, because it is not in the recognized cluster and can never enter it. */
+    /**
+     * Says that this process can never enter the recognized cluster. It must restart if the
+     * application needs the membership.
+     */
     record Restart() implements Effect {}
   }
 

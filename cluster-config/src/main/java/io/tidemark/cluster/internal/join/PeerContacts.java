@@ -1,6 +1,7 @@
 package io.tidemark.cluster.internal.join;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import akka.actor.ActorIdentity;
 import akka.actor.Identify;
@@ -31,6 +32,9 @@ import java.util.concurrent.ConcurrentHashMap;
 public final class PeerContacts implements Extension {
   private static final long PROBE_INTERVAL_NANOS = MILLISECONDS.toNanos(250);
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
+
+  /** Longer than the 10 s after which Akka repeats a join request, which renews the list. */
+  private static final long JOIN_REQUIREMENT_NANOS = SECONDS.toNanos(15);
 
   private static final ExtensionId<PeerContacts> ID = ExtensionIds.typed(PeerContacts::new);
 
@@ -78,6 +82,7 @@ public final class PeerContacts implements Extension {
   private final ActorSystem<?> system;
   private final Map<String, Peer> peers = new ConcurrentHashMap<>();
   private volatile List<String> requiredToJoin = List.of();
+  private volatile long requiredSinceNanos;
 
   private PeerContacts(ActorSystem<?> system) {
     this.system = system;
@@ -108,22 +113,33 @@ public final class PeerContacts implements Extension {
   }
 
   /**
-   * Returns the members that must reach this node before it may join, according to the member that
-   * last handled its join request.
+   * Returns the members that keep this node out of the Akka cluster because they cannot reach it,
+   * according to the member that handles its join request. That member's word expires, because a
+   * node can also stay outside for other reasons, long after a silent member has died.
    */
-  public List<String> requiredToJoin() {
-    return requiredToJoin;
+  public List<String> membersBlockingJoin() {
+    boolean isWaitingToJoin =
+        System.nanoTime() - requiredSinceNanos < JOIN_REQUIREMENT_NANOS
+            && Cluster.get(system).selfMember().status().equals(MemberStatus.removed());
+    return isWaitingToJoin ? silentAmong(requiredToJoin) : List.of();
   }
 
   /**
    * Returns whether this node cannot join the Akka cluster yet, because members cannot reach it.
    */
   public boolean isHeldOutsideOfCluster() {
-    return !silentAmong(requiredToJoin).isEmpty()
-        && Cluster.get(system).selfMember().status().equals(MemberStatus.removed());
+    return !membersBlockingJoin().isEmpty();
   }
 
   void setRequiredToJoin(List<String> members) {
     requiredToJoin = members;
+    requiredSinceNanos = System.nanoTime();
+  }
+
+  /** Describes the wait for these peers, in words that complete "The node waits for". */
+  public static String describeWaitFor(List<String> silentPeers) {
+    return ("its peers %s to reach it. If they are running and this node's IP address has changed,"
+            + " a DNS cache still gives them the old address. Otherwise, check the network")
+        .formatted(silentPeers);
   }
 }

@@ -3,9 +3,12 @@ package io.tidemark.cluster.internal.node;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
+import akka.cluster.Cluster;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
+import io.tidemark.cluster.internal.DowningCheck;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
@@ -15,6 +18,10 @@ import java.util.function.BooleanSupplier;
  * blocked. Akka sends these messages only as a part of the handover, which waits for every member,
  * and for a while even for a removed one. The shutdown phases would time out, and the actors would
  * be terminated without notice.
+ *
+ * <p>Without a downing provider, nobody would remove a dead member, so this node could never
+ * complete its leave, and would become another dead member. It downs itself instead, after it has
+ * stopped its singletons.
  *
  * <p>Invariant: while all members respond, the handover of singletons is left to Akka. That matters
  * because the successor of a singleton that was not handed over waits for Akka's removal margin.
@@ -42,8 +49,22 @@ record BlockedHandover(ActorSystem<?> system, BooleanSupplier isGraceful) {
   }
 
   private void watchSingletons() {
-    stepInLater(
-        SINGLETONS_PHASE, () -> runIfMemberIsDead(new LocalEntities(system)::stopSingletons));
+    LocalEntities entities = new LocalEntities(system);
+    if (DowningCheck.isConfigured(system.settings().config())) {
+      stepInLater(SINGLETONS_PHASE, () -> runIfMemberIsDead(entities::stopSingletons));
+      return;
+    }
+    Cluster cluster = Cluster.get(system);
+    Runnable leaveAlone =
+        () -> entities.stopSingletons().thenRun(() -> cluster.down(cluster.selfAddress()));
+    // Akka also completes no leave while a running member is unreachable for another one.
+    Set<Member> unreachable = cluster.state().getUnreachable();
+    if (isCausedBy(
+        new MemberLookup(system).others().stream().filter(unreachable::contains).toList())) {
+      leaveAlone.run();
+    } else {
+      runIfMemberIsDead(leaveAlone);
+    }
   }
 
   private void addTask(String phase, Runnable watch) {

@@ -61,8 +61,6 @@ final class EntityShutdown {
   private static final Duration HANDOVER_TIME = Duration.ofSeconds(3);
 
   private static final Duration POLL_INTERVAL = Duration.ofMillis(10);
-  private static final Set<MemberStatus> STARTING =
-      Set.of(MemberStatus.joining(), MemberStatus.weaklyUp());
   private static final Set<MemberStatus> LEAVING =
       Set.of(MemberStatus.leaving(), MemberStatus.exiting());
 
@@ -117,8 +115,8 @@ final class EntityShutdown {
   }
 
   /**
-   * Returns whether this is the orderly shutdown of a healthy cluster member. A node that was
-   * downed or has failed cannot serve its entities, and should restart without delay.
+   * Returns whether this is the orderly shutdown of a healthy node. A node that was downed or has
+   * failed cannot serve its entities, and should restart without delay.
    */
   private boolean isGraceful() {
     boolean isDowned =
@@ -126,13 +124,10 @@ final class EntityShutdown {
             .getShutdownReason()
             .filter(CoordinatedShutdown.clusterDowningReason()::equals)
             .isPresent();
-    // After Cluster.leave, the shutdown begins only when the node is already exiting.
-    MemberStatus status = cluster.selfMember().status();
     return !isDowned
         && !FatalFailureMonitor.get(system).hasFailed()
         && !cluster.isTerminated()
-        && !STARTING.contains(status)
-        && !MemberLookup.GONE.contains(status);
+        && !cluster.selfMember().status().equals(MemberStatus.down());
   }
 
   /** Starts the marker actors that show other nodes that this node is shutting down gracefully. */

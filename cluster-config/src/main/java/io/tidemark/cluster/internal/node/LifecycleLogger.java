@@ -93,7 +93,7 @@ final class LifecycleLogger {
     boolean isDone =
         logUntilDone("starting", () -> isStopping.get() ? null : startupWaitReason.get());
     if (isDone && !isStopping.get()) {
-      BROKER_LOG.info("Node {} ready: it has joined the cluster and caught up", brokerId);
+      BROKER_LOG.info("Node {} ready: it is in service and has caught up", brokerId);
     }
   }
 

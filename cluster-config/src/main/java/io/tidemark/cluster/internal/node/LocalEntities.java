@@ -100,6 +100,12 @@ record LocalEntities(ActorSystem<?> system) {
         : List.of();
   }
 
+  /** Returns whether the application has started a shard type or a singleton on this node. */
+  boolean areStarted() {
+    return !ClusterSharding.get(system).getShardTypeNames().isEmpty()
+        || singletonManagers().findAny().isPresent();
+  }
+
   boolean hasSingletons() {
     return singletonManagers().anyMatch(manager -> singletonOf(manager).isPresent());
   }

@@ -1,23 +1,21 @@
 package io.tidemark.cluster.internal.node;
 
-import io.tidemark.internal.metadata.MetadataImage;
-import java.util.function.Consumer;
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
 import akka.actor.Cancellable;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
-import akka.cluster.MemberStatus;
-import akka.cluster.typed.Cluster;
 import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.cluster.internal.join.PeerContacts;
+import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 
 /**
  * Probes a starting node's peers until each running one has reached the node once, and reports each
@@ -107,5 +105,4 @@ final class PeerContactCheck {
     peers.removeIf(NodeAddresses.hostPort(system.address())::equals);
     return peers;
   }
-
 }

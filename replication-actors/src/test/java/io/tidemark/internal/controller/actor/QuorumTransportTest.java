@@ -191,7 +191,8 @@ class QuorumTransportTest {
                 /* brokerId= */ 1,
                 /* brokerEpoch= */ 5,
                 /* metadataOffset= */ 7,
-                /* wantFence= */ false, /* wantShutdown= */ false,
+                /* wantFence= */ false,
+                /* wantShutdown= */ false,
                 /* loaded= */ List.of(),
                 ClockReading.NONE),
             remote.narrow());

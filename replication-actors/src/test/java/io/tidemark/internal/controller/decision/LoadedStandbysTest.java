@@ -52,7 +52,8 @@ class LoadedStandbysTest {
             node,
             cluster.brokerEpoch(node),
             cluster.image.nextOffset(),
-            /* wantFence= */ false, /* wantShutdown= */ false,
+            /* wantFence= */ false,
+            /* wantShutdown= */ false,
             List.of(partition),
             ClockReading.NONE));
   }

@@ -240,7 +240,14 @@ class ControllerReplicaCoreTest {
             committed(BrokerFixtures.registration(1, incarnation, new UUID(1, 0), "host1:1"));
     long offset = disk.state().endOffset();
     committed(
-        new Heartbeat(1, registered.brokerEpoch(), offset, /* wantFence= */ false, /* wantShutdown= */ false, List.of(), ClockReading.NONE));
+        new Heartbeat(
+            1,
+            registered.brokerEpoch(),
+            offset,
+            /* wantFence= */ false,
+            /* wantShutdown= */ false,
+            List.of(),
+            ClockReading.NONE));
     committed(new ClaimRecognition(1, 0, false, List.of(), 30_000, true));
     List<ControllerResponse> responses = new ArrayList<>();
     core.handleRequest(new ConfirmSession(1, incarnation), responses::add);

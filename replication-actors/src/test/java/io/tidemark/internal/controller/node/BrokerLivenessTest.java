@@ -92,7 +92,8 @@ class BrokerLivenessTest {
             /* brokerId= */ 1,
             controller.brokerEpoch(1),
             offsetOfBroker1,
-            /* wantFence= */ false, /* wantShutdown= */ false,
+            /* wantFence= */ false,
+            /* wantShutdown= */ false,
             /* loaded= */ List.of(),
             ClockReading.NONE));
   }
@@ -149,7 +150,8 @@ class BrokerLivenessTest {
             /* brokerId= */ 1,
             controller.brokerEpoch(1),
             behind,
-            /* wantFence= */ false, /* wantShutdown= */ true,
+            /* wantFence= */ false,
+            /* wantShutdown= */ true,
             /* loaded= */ List.of(),
             ClockReading.NONE));
 

@@ -55,7 +55,7 @@ public record ClusterView(
   }
 
   /** Returns the reports of all nodes that have responded. */
-  Stream<NodeReport> reports() {
+  public Stream<NodeReport> reports() {
     return peers.values().stream().flatMap(peer -> Stream.ofNullable(peer.report()));
   }
 

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * @param hasOutdatedVoters whether the node's setting {@code tidemark.controller.voters} lists none
  *     of the other nodes that are in service, so that the node might not find its cluster again
  *     after losing its disk
+ * @param deadMembers the {@code host:port} of each dead member that Akka still lists on this node
  */
 public record NodeReport(
     long uptimeMs,
@@ -32,7 +33,8 @@ public record NodeReport(
     ClockSkew clock,
     List<BackgroundFailures.Failure> failures,
     Set<PartitionId> loaded,
-    boolean hasOutdatedVoters) {
+    boolean hasOutdatedVoters,
+    List<String> deadMembers) {
   /**
    * The state of the disk that holds the node's data directory.
    *

@@ -44,6 +44,7 @@ final class ClusterDiagnosis {
         .values()
         .forEach(it -> problems.addAll(NodeDiagnosis.findProblems(view, it)));
     checkQuorum(view, problems);
+    checkAkkaMembers(view, problems);
     problems.addAll(ReassignmentDiagnosis.findProblems(view));
     problems.addAll(RedundancyDiagnosis.findProblems(view));
     problems.addAll(MachineDiagnosis.findProblems(view));
@@ -70,6 +71,20 @@ final class ClusterDiagnosis {
         .forEach(it -> problems.add(describeStalledGroup(it)));
     problems.sort(Comparator.comparing(Problem::kind));
     return problems;
+  }
+
+  /** Asks all nodes, because a node that Akka has not admitted knows no members. */
+  private static void checkAkkaMembers(ClusterView view, List<Problem> problems) {
+    view.reports()
+        .flatMap(report -> report.deadMembers().stream())
+        .distinct()
+        .sorted()
+        .forEach(
+            address ->
+                problems.add(
+                    Kind.DEAD_MEMBER_LISTED.of(
+                        "Akka still lists the dead member %s. Until it is downed, its singletons and shards do not move, and restarted nodes stay outside the Akka cluster.",
+                        address)));
   }
 
   /** Adds problems for overdue or failing backups, and for a restore that has not been finished. */

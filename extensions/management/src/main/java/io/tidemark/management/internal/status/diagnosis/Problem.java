@@ -135,6 +135,9 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
         "Run nodes in at least three racks, and wait until the controller has spread the voters and replicas. Reassign or unpin partitions that you placed by hand."),
     NO_STANDBY(
         Severity.WARNING, "Wait while the nodes load. Start each state machine type on each node."),
+    DEAD_MEMBER_LISTED(
+        Severity.INFO,
+        "Topics and state machines are not affected. Restart the node at that address. If it is gone for good, down it with Akka's Cluster.down, JMX or Akka Management."),
     VOTERS_SETTING_OUTDATED(
         Severity.INFO, "List three nodes in that setting before the node's next start."),
     BACKUP_OVERDUE(

@@ -99,6 +99,7 @@ class ClusterStatusReportTest {
   private int controller = 1;
   private Set<PartitionId> loaded = Set.of();
   private boolean hasOutdatedVoters;
+  private List<String> deadMembers = List.of();
 
   ClusterStatusReportTest() {
     for (int id = 1; id <= 3; id++) {
@@ -145,7 +146,8 @@ class ClusterStatusReportTest {
                 ClockSkew.NONE,
                 List.copyOf(failures),
                 loaded,
-                hasOutdatedVoters),
+                hasOutdatedVoters,
+                deadMembers),
             0));
   }
 
@@ -315,6 +317,15 @@ class ClusterStatusReportTest {
   }
 
   @Test
+  void a_dead_member_that_akka_still_lists_is_reported_once() {
+    deadMembers = List.of("gone:25520");
+    reportNode(1, HEALTHY_DISK, CAUGHT_UP);
+    reportNode(2, HEALTHY_DISK, CAUGHT_UP);
+
+    assertOnly(Kind.DEAD_MEMBER_LISTED, "Akka still lists the dead member gone:25520");
+  }
+
+  @Test
   void an_outdated_voters_setting_is_reported() {
     hasOutdatedVoters = true;
     reportNode(1, HEALTHY_DISK, CAUGHT_UP);
@@ -394,7 +405,8 @@ class ClusterStatusReportTest {
                 ClockSkew.NONE,
                 List.copyOf(failures),
                 loaded,
-                hasOutdatedVoters),
+                hasOutdatedVoters,
+                deadMembers),
             0));
   }
 
@@ -547,7 +559,8 @@ class ClusterStatusReportTest {
                 skew,
                 List.of(),
                 loaded,
-                false),
+                false,
+                deadMembers),
             0));
     assertOnly(Kind.CLOCK_SKEW, "node 1 is 5 min ahead");
   }
@@ -642,7 +655,8 @@ class ClusterStatusReportTest {
                 ClockSkew.NONE,
                 List.copyOf(failures),
                 loaded,
-                hasOutdatedVoters),
+                hasOutdatedVoters,
+                deadMembers),
             4_000));
     assertEquals(
         List.of(new ClusterHistoryEvent(5_000, Severity.WARNING, "Log a.seg on node 3 is damaged")),

@@ -1,0 +1,11 @@
+package io.tidemark.multijvm;
+
+import org.junit.jupiter.api.Tag;
+
+@Tag("long")
+@Tag("share-multi-jvm")
+class BrokenLinkTest extends MultiJvm {
+  BrokenLinkTest() {
+    super(BrokenLink.class, 0);
+  }
+}
