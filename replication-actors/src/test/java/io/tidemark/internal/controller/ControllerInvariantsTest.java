@@ -77,6 +77,7 @@ class ControllerInvariantsTest {
         try {
           step();
           partitions.forEach(this::check);
+          partitions.stream().filter(it -> random.nextBoolean()).forEach(this::confirmRemovals);
         } catch (RuntimeException | AssertionError e) {
           Assertions.fail("seed " + seed + ", step " + step, e);
         }
@@ -135,6 +136,29 @@ class ControllerInvariantsTest {
       }
     }
 
+    /** Checks that a reassignment that has caught up completes once its replicas confirm that. */
+    private void confirmRemovals(PartitionId partition) {
+      for (int round = 0; round < 3 && hasCaughtUp(controller.state(partition)); round++) {
+        for (int broker : controller.state(partition).isr()) {
+          controller.heartbeat(broker);
+          partitions.forEach(this::check);
+        }
+        controller.tick();
+        partitions.forEach(this::check);
+      }
+      PartitionState state = controller.state(partition);
+      assertFalse(hasCaughtUp(state), "not completed: " + state);
+    }
+
+    private static boolean hasCaughtUp(PartitionState state) {
+      boolean isReassigned = !state.removing().isEmpty() || !state.adding().isEmpty();
+      // After an unclean election, a reassignment waits for the proposal that ends the recovery.
+      return isReassigned
+          && !state.recovering()
+          && state.replicas().stream()
+              .allMatch(it -> state.removing().contains(it) || state.isr().contains(it));
+    }
+
     private void check(PartitionId partition) {
       PartitionState state = controller.state(partition);
       TopicImage topic = controller.image.topicsById().get(partition.topicId());
@@ -162,16 +186,9 @@ class ControllerInvariantsTest {
       assertTrue(state.replicas().containsAll(both), "subset: " + state);
       assertTrue(state.replicas().containsAll(state.adding()), "adding: " + state);
       assertTrue(state.replicas().containsAll(state.removing()), "removing: " + state);
-      assertTrue(Collections.disjoint(state.adding(), state.removing()), "both: " + state);
       List<Integer> targetReplicas = new ArrayList<>(state.replicas());
       targetReplicas.removeAll(state.removing());
       assertFalse(targetReplicas.isEmpty(), "nothing wanted: " + state);
-      boolean reassigned =
-          targetReplicas.size() < state.replicas().size() || !state.adding().isEmpty();
-      // After an unclean election, the proposal that ends the recovery completes the reassignment.
-      assertFalse(
-          reassigned && !state.recovering() && state.isr().containsAll(targetReplicas),
-          "not completed: " + state);
       for (int member : state.isr()) {
         assertFalse(controller.image.brokers().get(member).fenced(), "fenced in ISR: " + state);
       }

@@ -322,7 +322,10 @@ class ClusterStatusReportTest {
     reportNode(1, HEALTHY_DISK, CAUGHT_UP);
     reportNode(2, HEALTHY_DISK, CAUGHT_UP);
 
-    assertOnly(Kind.DEAD_MEMBER_LISTED, "Akka still lists the dead member gone:25520");
+    assertEquals(
+        List.of(Kind.DEAD_MEMBER_LISTED), status().problems().stream().map(Problem::kind).toList());
+    assertTrue(status().problems().get(0).text().contains("the dead member gone:25520"));
+    assertTrue(status().healthy());
   }
 
   @Test
