@@ -50,9 +50,9 @@ public enum SimulationProfile {
       SimulationFeature.AIMED,
       SimulationFeature.RECORDS),
   REASSIGNMENTS(
+      /* seedsInCi= */ 100,
       /* steps= */ 3_000,
       /* faults= */ 10,
-      /* seedsInCi= */ 100,
       Rates.USUAL,
       SimulationFeature.ODD,
       SimulationFeature.REASSIGNMENTS,
