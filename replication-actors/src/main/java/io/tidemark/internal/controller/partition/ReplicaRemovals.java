@@ -23,8 +23,8 @@ import java.util.Set;
  * died stays unfenced and in the ISR until the controller notices. So when a removal becomes
  * possible, this class notes the end of the metadata log, and waits until the brokers of the
  * remaining in-sync replicas have reported in their heartbeats that they have read that far. A
- * heartbeat that was sent earlier cannot do so, however late it arrives. A new controller begins
- * this wait again.
+ * heartbeat from before the partition's last change cannot do so, however late it arrives. A new
+ * controller begins this wait again.
  *
  * <p>Invariant: a replica is removed only if the partition keeps an in-sync replica whose broker
  * has been running since the partition's last change.
