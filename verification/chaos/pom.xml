@@ -22,5 +22,40 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-benchmarks</artifactId>
     </dependency>
+    <!-- Declared directly, because only such a dependency can be a graphRoot below. -->
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-cluster-config</artifactId>
+    </dependency>
   </dependencies>
+
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-dependency-plugin</artifactId>
+        <version>3.11.0</version>
+        <executions>
+          <execution>
+            <!-- The libraries of an application that has only the core, for the nodes of CoreClassPath. -->
+            <id>core-only</id>
+            <phase>package</phase>
+            <goals>
+              <goal>copy-dependencies</goal>
+            </goals>
+            <configuration>
+              <graphRoots>
+                <graphRoot>
+                  <groupId>io.tidemark</groupId>
+                  <artifactId>tidemark-cluster-config</artifactId>
+                </graphRoot>
+              </graphRoots>
+              <includeScope>runtime</includeScope>
+              <outputDirectory>${project.build.directory}/core-lib</outputDirectory>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+    </plugins>
+  </build>
 </project>

@@ -7,6 +7,7 @@ import io.tidemark.bench.harness.JvmCounters;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.chaos.attack.AttackCommand;
+import io.tidemark.chaos.coreonly.CoreNode;
 import io.tidemark.chaos.damage.DamageRepairCommand;
 import io.tidemark.chaos.fault.FaultKind;
 import io.tidemark.chaos.fault.HostsFile;
@@ -51,6 +52,7 @@ import picocli.CommandLine.Option;
     footer = {
       "",
       "bin/tidemark chaos --seed 7 --faults hanging-disk,cut --loads native,entities",
+      "bin/tidemark chaos --core-only --seconds 1800",
       "bin/tidemark chaos damage --seconds 60",
       "bin/tidemark chaos attack --security tls"
     },
@@ -82,7 +84,8 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
       description =
           "Some of kill, restart, pause, changed-address, silent-host, cut, cut-one-way, slow-disk,"
               + " hanging-disk, full-disk, slow-dns, blocked-dispatcher and clock-jump; or none"
-              + " (default: all). The fault 'cut' is a network partition.")
+              + " (default: all). The fault 'cut' is a network partition. With --core-only,"
+              + " also broken-link, one-way-link and dead-node.")
   private List<String> faults;
 
   @Option(
@@ -97,7 +100,7 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
       paramLabel = "MS",
       description =
           "Also fails when a workload stalls for longer than this while only one node is"
-              + " degraded.")
+              + " degraded or, with --core-only, while a majority is available.")
   private int maxStallMs = Integer.MAX_VALUE;
 
   @Option(
@@ -126,6 +129,14 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
               + " rollback and a second upgrade. Also fails when a request fails.")
   private String upgradeFrom;
 
+  @Option(
+      names = "--core-only",
+      description =
+          "Gives the nodes only the core and tidemark-node.conf, and fails if any node exits by"
+              + " itself. Adds three lasting faults, each of which happens at least once, however"
+              + " short --seconds is.")
+  private boolean isCoreOnly;
+
   private ChaosRun chaos;
 
   @Override
@@ -137,9 +148,16 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
     cluster.require(cluster.runs() == 1, "--runs must be 1; raise --seconds instead");
     cluster.require(
         cluster.security() == ClusterSecurity.Mode.NONE, "the workloads need --security none");
+    cluster.require(
+        !isCoreOnly || upgradeFrom == null, "--core-only cannot be combined with --upgrade-from");
     workloads =
         cluster.choose(
-            "--loads", workloads, ChaosWorkloads.all().stream().map(ChaosWorkload::name).toList());
+            "--loads",
+            workloads,
+            ChaosWorkloads.all().stream()
+                .filter(it -> !isCoreOnly || it.needsOnlyCore())
+                .map(ChaosWorkload::name)
+                .toList());
     ChaosRun.Plan plan =
         new ChaosRun.Plan(
             seed,
@@ -147,7 +165,8 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
             chosenKinds(),
             recoverySeconds,
             plantsViolations,
-            upgradeFrom == null ? null : new RollingUpgrade(upgradeFrom));
+            upgradeFrom == null ? null : new RollingUpgrade(upgradeFrom),
+            isCoreOnly);
     output =
         Files.createDirectories(
             output == null ? cluster.parent().resolve("chaos-" + seed) : output);
@@ -162,6 +181,7 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
     parameters.put("seed", seed);
     parameters.put("seconds", seconds);
     parameters.put("loads", String.join(",", workloads));
+    parameters.put("coreOnly", isCoreOnly);
     cluster.addTo(parameters);
     parameters.put("svg", output.resolve("chaos.svg").toString());
     System.out.println("seed " + seed);
@@ -170,11 +190,12 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
   }
 
   private List<FaultKind> chosenKinds() {
+    List<FaultKind> kinds =
+        Arrays.stream(FaultKind.values()).filter(it -> isCoreOnly || !it.isLasting()).toList();
     List<String> validNames =
-        Stream.concat(Arrays.stream(FaultKind.values()).map(String::valueOf), Stream.of(NONE))
-            .toList();
+        Stream.concat(kinds.stream().map(String::valueOf), Stream.of(NONE)).toList();
     List<String> chosen = cluster.choose("--faults", faults, validNames);
-    return Arrays.stream(FaultKind.values()).filter(it -> chosen.contains(it.toString())).toList();
+    return kinds.stream().filter(it -> chosen.contains(it.toString())).toList();
   }
 
   private BenchCluster.NodeOptions nodeOptions(ChaosRun.Plan plan, HostsFile hostsFile) {
@@ -193,6 +214,11 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
                 ChaosWorkloads.all().stream().filter(it -> workloads.contains(it.name())).toList(),
                 nodes,
                 hostsFile);
+      }
+
+      @Override
+      public Class<?> mainClass(Class<?> commandLine) {
+        return isCoreOnly ? CoreNode.class : commandLine;
       }
 
       @Override
@@ -215,7 +241,9 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
     } finally {
       Files.writeString(
           output.resolve("chaos.svg"),
-          ChaosChart.render(chaos.log(), "bin/tidemark chaos --seed " + seed));
+          ChaosChart.render(
+              chaos.log(),
+              "bin/tidemark chaos " + (isCoreOnly ? "--core-only " : "") + "--seed " + seed));
       Files.writeString(output.resolve("resources.csv"), chaos.log().resourcesAsCsv());
       bench
           .progress()
@@ -251,6 +279,9 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
     results.add("nodesEnded", "nodes that exited by themselves", exitCount, 0);
     addFailures(log, results);
     addStalls(log, results);
+    if (isCoreOnly) {
+      addWriteStalls(log, results);
+    }
     return results
         .add(
             "maxHeapMiB",
@@ -318,6 +349,34 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
                         "  longest stall, ms",
                         longestStallMs(outcomes, List.of(name)),
                         0));
+  }
+
+  /**
+   * Adds the longest stall of writes with its fault, and fails the run if writes stalled for longer
+   * than {@code --max-stall} although a majority of the nodes was available.
+   */
+  private void addWriteStalls(ChaosRunLog log, RunResults results) {
+    WriteStallMeter.Stall withMajority = log.writeStalls.longestWithMajority();
+    results
+        .add(
+            "longestStallWithMajorityMs",
+            "longest stall with a majority, ms",
+            withMajority.millis(),
+            0)
+        .addNote(
+            "longestStall", "longest stall of writes", describe(log, log.writeStalls.longest()))
+        .addNote(
+            "longestStallWithMajority",
+            "longest stall of writes while a majority was available",
+            describe(log, withMajority))
+        .faultIf(
+            withMajority.millis() > maxStallMs,
+            "a stall with a majority exceeds --max-stall: " + describe(log, withMajority));
+  }
+
+  private static String describe(ChaosRunLog log, WriteStallMeter.Stall stall) {
+    return "%s ms from second %s, %s"
+        .formatted(stall.millis(), Math.round(log.secondsAt(stall.startNanos())), stall.cause());
   }
 
   private static long longestStallMs(

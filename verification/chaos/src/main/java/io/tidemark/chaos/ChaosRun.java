@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import io.tidemark.chaos.coreonly.CoreOnlyNodes;
 import io.tidemark.chaos.fault.ChaosFault;
 import io.tidemark.chaos.fault.FaultEpisode;
 import io.tidemark.chaos.fault.FaultKind;
@@ -13,12 +14,14 @@ import io.tidemark.chaos.fault.Nemesis;
 import io.tidemark.chaos.fault.ShutdownRecorder;
 import io.tidemark.chaos.workload.ChaosWorkload;
 import io.tidemark.chaos.workload.OperationTimeline;
+import io.tidemark.chaos.workload.RepeatingTask;
 import io.tidemark.chaos.workload.ViolationKind;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.time.LocalTime;
 import java.time.ZoneId;
 import java.util.ArrayList;
@@ -40,11 +43,12 @@ public final class ChaosRun {
   /**
    * The parameters of one chaos test.
    *
-   * @param seconds no episode begins after this time
+   * @param seconds no episode begins after this time, except the first one of each lasting fault
    * @param recoverySeconds how long the cluster and the workloads may take to recover from an
    *     episode
    * @param plantsViolations whether to violate guarantees on purpose, in order to test the checks
    * @param upgrade a rolling upgrade to run instead of the faults, or null
+   * @param isCoreOnly whether the nodes have only the core, and must therefore never shut down
    */
   public record Plan(
       long seed,
@@ -52,7 +56,8 @@ public final class ChaosRun {
       List<FaultKind> kinds,
       int recoverySeconds,
       boolean plantsViolations,
-      RollingUpgrade upgrade) {}
+      RollingUpgrade upgrade,
+      boolean isCoreOnly) {}
 
   private static final String CLUSTER = "cluster";
   private static final long POLL_MILLIS = 20;
@@ -74,6 +79,10 @@ public final class ChaosRun {
   private final List<ChaosWorkload> workloads;
   private final NodeProcesses nodes;
   private final Nemesis nemesis;
+
+  /** Null unless the nodes have only the core. */
+  private final CoreOnlyNodes coreOnlyNodes;
+
   private final ChaosRunLog log = new ChaosRunLog();
   private ProgressBar progress;
   private ClusterRecoveryCheck recoveryCheck;
@@ -91,6 +100,7 @@ public final class ChaosRun {
     this.workloads = workloads;
     this.nodes = nodes;
     this.nemesis = new Nemesis(nodes, hostsFile);
+    this.coreOnlyNodes = plan.isCoreOnly() ? new CoreOnlyNodes(nodes) : null;
     List<String> settings = new ArrayList<>();
     for (ChaosWorkload workload : workloads) {
       settings.add(workload.nodeSettings());
@@ -102,6 +112,10 @@ public final class ChaosRun {
 
   public List<String> jvmOptions(int id) {
     List<String> options = new ArrayList<>(nemesis.jvmOptions(id, plan.upgrade() == null));
+    if (plan.isCoreOnly()) {
+      options.addAll(coreOnlyNodes.jvmOptions(id));
+      return options;
+    }
     options.add("-Dtidemark.kafka.host=" + nodes.hostOf(id));
     options.add("-Dtidemark.kafka.port=" + nodes.kafkaPortOf(id));
     if (plan.upgrade() != null) {
@@ -119,7 +133,12 @@ public final class ChaosRun {
       throws Exception {
     progress = progressBar;
     resourceSampler = source;
-    recoveryCheck = new ClusterRecoveryCheck(cluster, log.timelines);
+    recoveryCheck =
+        new ClusterRecoveryCheck(
+            cluster,
+            log.timelines,
+            nemesis::expectedNodes,
+            plan.isCoreOnly() ? coreOnlyNodes::ready : nemesis::expectedNodes);
     log.startNanos = System.nanoTime();
     try {
       startWorkloads(cluster);
@@ -127,7 +146,7 @@ public final class ChaosRun {
         plan.upgrade()
             .run(cluster, nemesis, () -> finishEpisode(new FaultEpisode(List.of())), this::report);
         stopAndCheckWorkloads();
-      } else if (runEpisodes()) {
+      } else if (plan.isCoreOnly() ? runEpisodesAndMeasureStalls() : runEpisodes()) {
         stopAndCheckWorkloads();
       }
     } finally {
@@ -152,6 +171,26 @@ public final class ChaosRun {
     sampleResources();
   }
 
+  private boolean runEpisodesAndMeasureStalls() throws Exception {
+    WriteStallMeter meter = new WriteStallMeter(System::nanoTime, coreOnlyNodes.started());
+    log.writeStalls = meter;
+    log.timelines.values().forEach(it -> it.setStallListener(meter::recordStall));
+    // On its own thread, because the recovery check blocks while the cluster does not respond.
+    RepeatingTask watcher =
+        new RepeatingTask(
+            "starts",
+            Duration.ofMillis(POLL_MILLIS),
+            () -> meter.setStartedNodes(coreOnlyNodes.started()));
+    try {
+      return runEpisodes();
+    } finally {
+      watcher.stop();
+      // If the cluster has not recovered, its longest stall has not ended.
+      long now = System.nanoTime();
+      log.timelines.values().forEach(it -> meter.recordStall(now - it.currentStallNanos(), now));
+    }
+  }
+
   /** Runs episodes until the time is up. Returns false as soon as the cluster fails to recover. */
   private boolean runEpisodes() throws Exception {
     // Count the time from here, because sampling the nodes' resource usage can take as long as a
@@ -166,11 +205,16 @@ public final class ChaosRun {
         return false;
       }
     }
-    FaultSchedule schedule = new FaultSchedule(plan.seed(), plan.kinds(), nodes.count());
-    while (log.secondsAt(System.nanoTime()) < endSeconds) {
+    FaultSchedule schedule =
+        new FaultSchedule(plan.seed(), plan.kinds(), nodes.count(), plan.seconds());
+    while (log.secondsAt(System.nanoTime()) < endSeconds || schedule.owesLastingFault()) {
       FaultEpisode episode = schedule.next();
       report(episode + "; the controller is on node " + recoveryCheck.controllerId());
-      runEpisode(episode);
+      if (episode.hasDeadNode()) {
+        DeadNodeEpisode.run(episode, new DeadNodeConductor());
+      } else {
+        runEpisode(episode);
+      }
       if (!finishEpisode(episode)) {
         return false;
       }
@@ -193,14 +237,55 @@ public final class ChaosRun {
       superviseUntil(startNanos + MILLISECONDS.toNanos(eventTimeMs));
       for (ChaosFault fault : episode.faults()) {
         if (fault.startMs() == eventTimeMs) {
-          activeFaults.put(fault, nemesis.inject(fault));
+          activeFaults.put(fault, inject(fault));
         } else if (fault.endMs() == eventTimeMs) {
           activeFaults.get(fault).end();
-          long faultStartNanos = startNanos + MILLISECONDS.toNanos(fault.startMs());
-          log.faultPeriods.add(
-              new ChaosRunLog.FaultPeriod(fault, faultStartNanos, System.nanoTime()));
         }
       }
+    }
+  }
+
+  /** Starts a fault, and returns the action that ends it. Both are recorded for the report. */
+  private Nemesis.ActiveFault inject(ChaosFault fault) throws IOException, InterruptedException {
+    long startNanos = System.nanoTime();
+    if (log.writeStalls != null) {
+      log.writeStalls.faultBegan(fault);
+    }
+    Nemesis.ActiveFault activeFault = nemesis.inject(fault);
+    return () -> {
+      activeFault.end();
+      log.faultPeriods.add(new ChaosRunLog.FaultPeriod(fault, startNanos, System.nanoTime()));
+      if (log.writeStalls != null) {
+        log.writeStalls.faultEnded(fault);
+      }
+    };
+  }
+
+  /** Carries out the steps beside a dead node, and prints each because their times vary. */
+  private final class DeadNodeConductor implements DeadNodeEpisode.Conductor {
+    @Override
+    public Nemesis.ActiveFault inject(ChaosFault fault) throws Exception {
+      report("  " + fault.label());
+      Process process = nodes.process(fault.node());
+      Nemesis.ActiveFault activeFault = ChaosRun.this.inject(fault);
+      if (fault.kind() == FaultKind.RESTART) {
+        process.onExit().thenRun(() -> report("  node " + fault.node() + " has stopped"));
+      }
+      return activeFault;
+    }
+
+    @Override
+    public void waitUntil(long deadlineNanos) throws Exception {
+      superviseUntil(deadlineNanos);
+    }
+
+    @Override
+    public boolean awaitRecovery(String cause) throws Exception {
+      boolean recovered = ChaosRun.this.awaitRecovery(cause);
+      if (recovered) {
+        report("  nodes " + nemesis.expectedNodes() + " have recovered from " + cause);
+      }
+      return recovered;
     }
   }
 
@@ -223,7 +308,7 @@ public final class ChaosRun {
     log.violationsOf(CLUSTER)
         .add(
             ViolationKind.HEALTHY_NODES_ENDED,
-            episode.countUnjustifiedExits(exitedNodes),
+            plan.isCoreOnly() ? exitedNodes.size() : episode.countUnjustifiedExits(exitedNodes),
             "nodes %s exited after %s".formatted(exitedNodes, episode));
     if (recovered) {
       report(

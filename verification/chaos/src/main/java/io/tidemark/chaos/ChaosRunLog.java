@@ -33,6 +33,10 @@ public final class ChaosRunLog {
   final List<FaultPeriod> faultPeriods = new ArrayList<>();
   final List<Outcome> outcomes = new ArrayList<>();
   final List<NodeResourceSample> resources = new ArrayList<>();
+
+  /** The stalls of writes, or null unless the nodes have only the core. */
+  WriteStallMeter writeStalls;
+
   long startNanos;
   long endNanos;
 

@@ -4,16 +4,18 @@ import io.tidemark.chaos.workload.OperationTimeline;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Supplier;
 
 /**
  * Tells the chaos test whether the cluster has recovered from a fault, so that the next fault can
  * be injected. Recovery means that there is an active controller, no broker is fenced, every
  * partition has a leader, every replica has been in sync since the fault, and every client workload
- * completes operations again.
+ * completes operations again. A node that a fault still keeps down is exempt.
  */
 final class ClusterRecoveryCheck {
   private static final long RESPONSE_TIMEOUT_SECONDS = 2;
@@ -21,9 +23,23 @@ final class ClusterRecoveryCheck {
   private final ProcessCluster cluster;
   private final Map<String, OperationTimeline> timelines;
   private final InSyncReplicaTracker isrTracker = new InSyncReplicaTracker();
+  private final Supplier<Set<Integer>> expectedNodes;
+  private final Supplier<Set<Integer>> readyNodes;
   private int controllerId = -1;
 
-  ClusterRecoveryCheck(ProcessCluster cluster, Map<String, OperationTimeline> timelines) {
+  /**
+   * Creates the check.
+   *
+   * @param expectedNodes returns the nodes that no fault keeps down
+   * @param readyNodes returns the nodes that have become ready since their last start
+   */
+  ClusterRecoveryCheck(
+      ProcessCluster cluster,
+      Map<String, OperationTimeline> timelines,
+      Supplier<Set<Integer>> expectedNodes,
+      Supplier<Set<Integer>> readyNodes) {
+    this.expectedNodes = expectedNodes;
+    this.readyNodes = readyNodes;
     this.cluster = cluster;
     this.timelines = timelines;
   }
@@ -40,7 +56,8 @@ final class ClusterRecoveryCheck {
     try {
       var nodes = awaitResponse(cluster.client().describeCluster());
       controllerId = nodes.controllerId();
-      if (controllerId < 0 || nodes.unfenced().size() < cluster.nodes().count()) {
+      if (!expectedNodes.get().contains(controllerId)
+          || !nodes.unfenced().containsAll(expectedNodes.get())) {
         isrTracker.reset();
         return "the controller is %s, and nodes %s serve".formatted(controllerId, nodes.unfenced());
       }
@@ -53,6 +70,9 @@ final class ClusterRecoveryCheck {
       }
     } catch (ExecutionException | TimeoutException e) {
       return "the request to describe the cluster failed: " + e;
+    }
+    if (!readyNodes.get().containsAll(expectedNodes.get())) {
+      return "only nodes " + readyNodes.get() + " are ready";
     }
     return haveWorkloadsProgressedSince(sinceNanos)
         ? null
@@ -73,9 +93,10 @@ final class ClusterRecoveryCheck {
     boolean allRecovered = true;
     for (int i = 0; i < partitions.size(); i++) {
       var state = partitions.get(i);
+      List<Integer> replicas =
+          state.replicas().stream().filter(expectedNodes.get()::contains).toList();
       allRecovered &=
-          state.leader() >= 0
-              && isrTracker.hasRecovered(topic + "-" + i, state.replicas(), state.isr());
+          state.leader() >= 0 && isrTracker.hasRecovered(topic + "-" + i, replicas, state.isr());
     }
     return allRecovered;
   }

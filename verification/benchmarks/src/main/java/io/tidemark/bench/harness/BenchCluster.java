@@ -50,6 +50,11 @@ public final class BenchCluster {
   public interface NodeOptions {
     List<String> of(NodeProcesses nodes, int id);
 
+    /** Returns the nodes' main class, which by default is that of the command line. */
+    default Class<?> mainClass(Class<?> commandLine) {
+      return commandLine;
+    }
+
     /** Runs before the first node starts. */
     default void prepare(NodeProcesses nodes) throws IOException {}
   }
@@ -73,7 +78,8 @@ public final class BenchCluster {
         new NodeProcesses(
             dir,
             NODES,
-            new NodeProcesses.Launch(options.main(), id -> jvmOptions(options, settings, id)));
+            new NodeProcesses.Launch(
+                settings.mainClass(options.main()), id -> jvmOptions(options, settings, id)));
 
     settings.prepare(nodes);
   }

@@ -59,6 +59,7 @@ public record BenchmarkReport(
       }
       out.println(("%-" + LABEL + "s").formatted(median(figures).label()) + cells);
     }
+    runs.forEach(run -> run.notes().forEach(it -> out.println(it.label() + ": " + it.text())));
     runs.forEach(run -> run.faults().forEach(fault -> out.println("FAULT: " + fault)));
   }
 
@@ -77,6 +78,7 @@ public record BenchmarkReport(
       line.put("min", numbers(BenchmarkReport::least));
       line.put("max", numbers(BenchmarkReport::most));
     }
+    runs.forEach(run -> run.notes().forEach(it -> line.put(it.name(), it.text())));
     line.put("ok", isOk());
     try {
       return new ObjectMapper().writeValueAsString(line);

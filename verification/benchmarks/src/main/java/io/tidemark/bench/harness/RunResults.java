@@ -44,7 +44,11 @@ public final class RunResults {
     }
   }
 
+  /** A result that is a text instead of a number. */
+  record Note(String name, String label, String text) {}
+
   private final Map<String, Figure> byName = new LinkedHashMap<>();
+  private final List<Note> notes = new ArrayList<>();
   private final List<String> faults = new ArrayList<>();
 
   public RunResults add(String name, String label, double value, int decimals) {
@@ -54,6 +58,16 @@ public final class RunResults {
 
   public RunResults addFlag(String name, String label, boolean value) {
     return add(name, label, value ? 1 : 0, FLAG);
+  }
+
+  /** Adds a text, which the report prints on its own line below the numbers. */
+  public RunResults addNote(String name, String label, String text) {
+    notes.add(new Note(name, label, text));
+    return this;
+  }
+
+  List<Note> notes() {
+    return notes;
   }
 
   /** Records a failed check if {@code wrong} is true, which makes the command fail. */

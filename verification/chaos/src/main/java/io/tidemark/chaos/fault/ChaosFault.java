@@ -25,9 +25,12 @@ public record ChaosFault(
     return switch (kind) {
       case CUT -> "cut %s-%s".formatted(node, peer);
       case CUT_ONE_WAY -> "cut %s>%s".formatted(node, peer);
+      case BROKEN_LINK -> "%s %s-%s".formatted(kind, node, peer);
+      case ONE_WAY_LINK -> "%s %s>%s".formatted(kind, node, peer);
       case SLOW_DISK, SLOW_DNS -> "%s %s (%s ms)".formatted(kind, node, amountMs);
       case CLOCK_JUMP -> String.format(Locale.ROOT, "%s %d (%+d s)", kind, node, amountMs / 1_000);
       case KILL,
+          DEAD_NODE,
           RESTART,
           PAUSE,
           CHANGED_ADDRESS,

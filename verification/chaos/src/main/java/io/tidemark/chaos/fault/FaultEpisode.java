@@ -6,14 +6,18 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * One step of the chaos test: up to two overlapping faults that are injected into a healthy
- * cluster. The test waits for the cluster to recover before the next episode, so that an outage can
- * be attributed to these faults.
+ * One step of the chaos test: up to two overlapping faults, or a node's death and the restarts
+ * beside it, that are injected into a healthy cluster. The test waits for the cluster to recover
+ * before the next episode, so that an outage can be attributed to these faults.
  */
 public record FaultEpisode(List<ChaosFault> faults) {
   /** Returns whether at most one node is faulty. A network partition counts for its first node. */
   public boolean affectsAtMostOneNode() {
     return faults.stream().map(ChaosFault::node).distinct().count() <= 1;
+  }
+
+  public boolean hasDeadNode() {
+    return faults.stream().anyMatch(it -> it.kind() == FaultKind.DEAD_NODE);
   }
 
   /**

@@ -19,7 +19,10 @@ public enum FaultKind {
   FULL_DISK(Component.DISK),
   SLOW_DNS(Component.DNS),
   BLOCKED_DISPATCHER(Component.DISPATCHER),
-  CLOCK_JUMP(Component.CLOCK);
+  CLOCK_JUMP(Component.CLOCK),
+  BROKEN_LINK(Component.LINK),
+  ONE_WAY_LINK(Component.LINK),
+  DEAD_NODE(Component.PROCESS);
 
   /**
    * The component that a fault affects. Each component of a node has at most one fault at a time.
@@ -46,6 +49,14 @@ public enum FaultKind {
   /** Returns whether the node has a new IP address after this fault. */
   public boolean changesAddress() {
     return this == CHANGED_ADDRESS || this == SILENT_HOST;
+  }
+
+  /**
+   * Returns whether the fault outlasts the timeouts of Akka's membership. Only nodes without a
+   * downing provider have to survive it.
+   */
+  public boolean isLasting() {
+    return this == BROKEN_LINK || this == ONE_WAY_LINK || this == DEAD_NODE;
   }
 
   /** Returns whether the node may shut down under this fault without failing the test. */

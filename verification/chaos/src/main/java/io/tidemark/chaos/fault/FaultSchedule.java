@@ -10,14 +10,17 @@ import java.util.SplittableRandom;
  * fault before any is repeated, so that even a short run covers many kinds.
  *
  * <p>Every third episode adds a second fault while the first is active, unless both would affect
- * the same component of the same node.
+ * the same component of the same node. The {@link LastingFaults} come first in each cycle, and have
+ * their own episodes.
  */
 public final class FaultSchedule {
   private static final int SECOND_FAULT_EVERY = 3;
 
   private final SplittableRandom random;
   private final List<FaultKind> kinds;
+  private final List<FaultKind> briefKinds;
   private final int nodeCount;
+  private final int runSeconds;
 
   /** The kinds that have not yet been the main fault in the current cycle through all kinds. */
   private final List<FaultKind> unusedKinds = new ArrayList<>();
@@ -28,11 +31,19 @@ public final class FaultSchedule {
    * Creates the schedule for a seed.
    *
    * @param kinds the kinds of fault to choose from. If the list is empty, no episode has a fault
+   * @param runSeconds the length of the test, which determines the length of lasting faults
    */
-  public FaultSchedule(long seed, List<FaultKind> kinds, int nodeCount) {
+  public FaultSchedule(long seed, List<FaultKind> kinds, int nodeCount, int runSeconds) {
     this.random = new SplittableRandom(seed);
     this.kinds = kinds;
+    this.briefKinds = kinds.stream().filter(it -> !it.isLasting()).toList();
     this.nodeCount = nodeCount;
+    this.runSeconds = runSeconds;
+  }
+
+  /** Returns whether a lasting fault has not yet had its first episode. */
+  public boolean owesLastingFault() {
+    return episodeCount < kinds.size() - briefKinds.size();
   }
 
   public FaultEpisode next() {
@@ -42,14 +53,22 @@ public final class FaultSchedule {
     if (unusedKinds.isEmpty()) {
       unusedKinds.addAll(kinds);
     }
+    episodeCount++;
+    FaultKind lasting = unusedKinds.stream().filter(FaultKind::isLasting).findFirst().orElse(null);
+    if (lasting != null) {
+      unusedKinds.remove(lasting);
+      int node = 1 + random.nextInt(nodeCount);
+      return LastingFaults.plan(lasting, node, randomPeerOf(node), runSeconds, random);
+    }
     ChaosFault first =
         randomFault(unusedKinds.remove(random.nextInt(unusedKinds.size())), 0, randomDurationMs());
-    if (++episodeCount % SECOND_FAULT_EVERY != 0) {
+    if (episodeCount % SECOND_FAULT_EVERY != 0) {
       return new FaultEpisode(List.of(first));
     }
     long startMs = random.nextLong(first.endMs() / 2);
     long endMs = Math.min(first.endMs(), startMs + random.nextLong(2_000, 7_000));
-    ChaosFault second = randomFault(kinds.get(random.nextInt(kinds.size())), startMs, endMs);
+    ChaosFault second =
+        randomFault(briefKinds.get(random.nextInt(briefKinds.size())), startMs, endMs);
     boolean collides =
         first.kind().component() == second.kind().component()
             && second.affectedNodes().stream().anyMatch(first.affectedNodes()::contains);
@@ -69,8 +88,11 @@ public final class FaultSchedule {
 
   private ChaosFault randomFault(FaultKind kind, long startMs, long endMs) {
     int node = 1 + random.nextInt(nodeCount);
-    int peer = 1 + (node + random.nextInt(nodeCount - 1)) % nodeCount;
-    return new ChaosFault(kind, node, peer, randomAmountMs(kind), startMs, endMs);
+    return new ChaosFault(kind, node, randomPeerOf(node), randomAmountMs(kind), startMs, endMs);
+  }
+
+  private int randomPeerOf(int node) {
+    return 1 + (node + random.nextInt(nodeCount - 1)) % nodeCount;
   }
 
   /**

@@ -45,7 +45,8 @@ public final class Nemesis {
     this.nodes = nodes;
     this.hostsFile = hostsFile;
     for (int id = 1; id <= nodes.count(); id++) {
-      faults.put(id, new NodeFaults(nodes.directoryOf(id)).withNetworkFaults());
+      faults.put(
+          id, new NodeFaults(nodes.directoryOf(id)).withNetworkFaults().withHaltOnParentExit());
     }
     this.hosts = new NodeHosts(nodes, hostsFile, faults.values());
   }
@@ -69,7 +70,7 @@ public final class Nemesis {
     NodeFaults node = faults.get(id);
     Duration amount = Duration.ofMillis(fault.amountMs());
     return switch (fault.kind()) {
-      case KILL -> {
+      case KILL, DEAD_NODE -> {
         nodes.kill(id);
         yield keepDown(id);
       }
@@ -90,12 +91,12 @@ public final class Nemesis {
         hosts.simulateHostLoss(id);
         yield keepDown(id);
       }
-      case CUT -> {
+      case CUT, BROKEN_LINK -> {
         Runnable unblockOutbound = blockTraffic(id, fault.peer());
         Runnable unblockInbound = blockTraffic(fault.peer(), id);
         yield () -> List.of(unblockOutbound, unblockInbound).forEach(Runnable::run);
       }
-      case CUT_ONE_WAY -> blockTraffic(id, fault.peer())::run;
+      case CUT_ONE_WAY, ONE_WAY_LINK -> blockTraffic(id, fault.peer())::run;
       case SLOW_DISK -> node.slowDisk(amount)::run;
       case HANGING_DISK -> node.hangDisk()::run;
       case FULL_DISK -> node.fillDisk()::run;
@@ -116,7 +117,7 @@ public final class Nemesis {
 
   /**
    * Restarts the nodes that have exited, unless a fault still keeps them down. Returns whether all
-   * nodes were already running.
+   * other nodes were already running.
    */
   public boolean restartExitedNodes() throws IOException {
     stopping.values().removeIf(it -> !it.isAlive());
@@ -127,7 +128,7 @@ public final class Nemesis {
       }
       Process process = nodes.process(id);
       if (process == null || !process.isAlive()) {
-        allRunning = false;
+        allRunning &= keptDown.contains(id);
         if (process != null) {
           exited.add(id);
         }
@@ -138,6 +139,13 @@ public final class Nemesis {
       }
     }
     return allRunning;
+  }
+
+  /** Returns the nodes that no fault currently keeps down. */
+  public Set<Integer> expectedNodes() {
+    Set<Integer> nodeIds = new TreeSet<>(faults.keySet());
+    nodeIds.removeAll(keptDown);
+    return nodeIds;
   }
 
   /** Returns the process IDs of the nodes that the test has not stopped. */

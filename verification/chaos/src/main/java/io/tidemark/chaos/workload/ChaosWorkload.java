@@ -23,6 +23,14 @@ public interface ChaosWorkload {
     return "";
   }
 
+  /**
+   * Returns whether the workload can run on nodes without any optional module. The operations that
+   * such a workload records must be writes.
+   */
+  default boolean needsOnlyCore() {
+    return false;
+  }
+
   /** Starts the workload in the background. It must keep retrying through all faults. */
   void start(ProcessCluster cluster, OperationTimeline timeline) throws Exception;
 

@@ -40,6 +40,11 @@ final class CompactionWorkload implements ChaosWorkload {
   }
 
   @Override
+  public boolean needsOnlyCore() {
+    return true;
+  }
+
+  @Override
   public void start(ProcessCluster startedCluster, OperationTimeline timeline) throws Exception {
     cluster = startedCluster;
     CheckedTopic.create(cluster, name(), Map.of("cleanup-policy", "compact"));

@@ -39,6 +39,11 @@ final class NativeClientWorkload implements ChaosWorkload {
   }
 
   @Override
+  public boolean needsOnlyCore() {
+    return true;
+  }
+
+  @Override
   public void start(ProcessCluster cluster, OperationTimeline timeline) throws Exception {
     topic = new CheckedTopic(cluster, name, isExpiring);
     producer = Producer.create(CheckedTopic.producerSettings(cluster));

@@ -29,10 +29,16 @@ public final class OperationTimeline {
     }
   }
 
+  /** Receives each stall when it ends, however short it was. */
+  public interface StallListener {
+    void stallEnded(long startNanos, long endNanos);
+  }
+
   private final LongSupplier clock;
   private final long intervalNanos;
   private final Map<Long, Interval> intervals = new TreeMap<>();
   private final Map<Integer, Long> lastSuccessNanosByLane = new HashMap<>();
+  private StallListener stallListener = (startNanos, endNanos) -> {};
   private long longestStallNanos;
   private long failures;
   private String firstFailure = "";
@@ -40,6 +46,10 @@ public final class OperationTimeline {
   public OperationTimeline(LongSupplier clock, long intervalNanos) {
     this.clock = clock;
     this.intervalNanos = intervalNanos;
+  }
+
+  public synchronized void setStallListener(StallListener listener) {
+    stallListener = listener;
   }
 
   /**
@@ -52,12 +62,10 @@ public final class OperationTimeline {
     long now = clock.getAsLong();
     long latencyNanos = now - startedAtNanos;
     Long lastSuccessNanos = lastSuccessNanosByLane.put(lane, now);
-    longestStallNanos =
-        Math.max(
-            longestStallNanos,
-            lastSuccessNanos == null
-                ? latencyNanos
-                : Math.min(latencyNanos, now - lastSuccessNanos));
+    long stallNanos =
+        lastSuccessNanos == null ? latencyNanos : Math.min(latencyNanos, now - lastSuccessNanos);
+    longestStallNanos = Math.max(longestStallNanos, stallNanos);
+    stallListener.stallEnded(now - stallNanos, now);
     long startNanos = startedAtNanos - Math.floorMod(startedAtNanos, intervalNanos);
     intervals.merge(
         startNanos, new Interval(startNanos, 1, latencyNanos, latencyNanos), Interval::plus);

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -33,7 +35,9 @@ class FaultScheduleTest {
   @Test
   void a_second_fault_ends_no_later_than_the_first_and_targets_another_component_or_node() {
     List<FaultEpisode> pairs =
-        episodes(seed, 1_000).stream().filter(it -> it.faults().size() > 1).toList();
+        episodes(seed, 1_000).stream()
+            .filter(it -> it.faults().size() > 1 && !it.hasDeadNode())
+            .toList();
 
     assertEquals(
         Set.of(true, false),
@@ -50,6 +54,43 @@ class FaultScheduleTest {
           .as(pair + ", seed " + seed)
           .isTrue();
     }
+  }
+
+  @Test
+  void even_the_shortest_run_has_each_lasting_fault_for_longer_than_akkas_timeouts() {
+    FaultSchedule schedule = new FaultSchedule(seed, ALL, 3, 1);
+    Map<FaultKind, Long> durationsMs = new HashMap<>();
+    while (schedule.owesLastingFault()) {
+      ChaosFault fault = schedule.next().faults().get(0);
+      durationsMs.put(fault.kind(), fault.endMs());
+    }
+
+    assertEquals(
+        Map.of(
+            FaultKind.BROKEN_LINK,
+            35_000L,
+            FaultKind.ONE_WAY_LINK,
+            35_000L,
+            FaultKind.DEAD_NODE,
+            55_000L),
+        durationsMs,
+        "seed " + seed);
+  }
+
+  @Test
+  void in_half_an_hour_a_node_is_dead_for_minutes_while_one_other_is_killed_and_one_is_stopped() {
+    List<ChaosFault> faults =
+        new FaultSchedule(seed, List.of(FaultKind.DEAD_NODE), 3, 1_800).next().faults();
+
+    assertEquals(180_000, faults.get(0).endMs());
+    assertThat(faults)
+        .as("seed " + seed)
+        .extracting(ChaosFault::node)
+        .containsExactlyInAnyOrder(1, 2, 3);
+    assertThat(faults)
+        .as("seed " + seed)
+        .extracting(ChaosFault::kind)
+        .containsExactlyInAnyOrder(FaultKind.DEAD_NODE, FaultKind.KILL, FaultKind.RESTART);
   }
 
   @Test
@@ -73,6 +114,6 @@ class FaultScheduleTest {
   }
 
   private static List<FaultEpisode> episodes(long seed, int count) {
-    return Stream.generate(new FaultSchedule(seed, ALL, 3)::next).limit(count).toList();
+    return Stream.generate(new FaultSchedule(seed, ALL, 3, 180)::next).limit(count).toList();
   }
 }
