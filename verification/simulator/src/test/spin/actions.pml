@@ -1,5 +1,5 @@
 /*
- * Defines ACTION and END for both models. This file has no rule of the protocol.
+ * Defines ACTION and END for all models. This file has no rule of the protocol.
  *
  * ACTION(name, weight, condition) ... END is an atomic step that may happen whenever its condition
  * holds. Only random walks use the weight. In a trace, each action prints one line with its name,

@@ -1,5 +1,5 @@
 /*
- * The operations on a replica's log that both models use. A record is represented by its leader
+ * The operations on a replica's log that all models use. A record is represented by its leader
  * epoch, which identifies it at its offset.
  */
 

@@ -2,8 +2,11 @@ package io.tidemark.simulation.spin;
 
 import java.util.List;
 
-/** A model's parameters: how many records and faults a run may have, and how a disk may fail. */
-record Bounds(int records, int faults, Disks disks) {
+/**
+ * The parameters of both partition models: the numbers of records and faults, and how a disk may
+ * fail.
+ */
+record Bounds(int records, int faults, Disks disks) implements ModelParameters {
 
   /** The loss is optional, so a search with a loss also covers all runs with intact disks. */
   enum Disks {
@@ -19,7 +22,13 @@ record Bounds(int records, int faults, Disks disks) {
     this(records, faults, Disks.INTACT);
   }
 
-  List<String> spinOptions() {
+  @Override
+  public boolean isLongSearch() {
+    return records * faults > 2;
+  }
+
+  @Override
+  public List<String> spinOptions() {
     return List.of("-DMAX_RECORDS=" + records, "-DMAX_FAULTS=" + faults, "-DDISKS=" + disks);
   }
 }

@@ -8,7 +8,8 @@ import java.util.regex.Pattern;
 /** The models in {@code src/test/spin}, each with the real code that its traces are replayed on. */
 enum Model {
   PARTITION("partition"),
-  PUSH("push");
+  PUSH("push"),
+  QUORUM("quorum");
 
   private static final Pattern ACTION = Pattern.compile(":: [A-Z]+\\(\"(\\w+)\"");
 
@@ -31,10 +32,11 @@ enum Model {
     return ACTION.matcher(text()).results().map(action -> action.group(1)).toList();
   }
 
-  TraceReplay.Cores createCores(LongSupplier clock) {
+  TraceReplay.Cores createCores(ModelParameters bounds, LongSupplier clock) {
     return switch (this) {
       case PARTITION -> new PartitionReplay(clock);
       case PUSH -> new PushReplay(clock);
+      case QUORUM -> new QuorumReplay((QuorumBounds) bounds);
     };
   }
 }

@@ -34,7 +34,7 @@ final class ModelChecks {
     this.directory = directory;
   }
 
-  void assertInvariantsHold(Bounds bounds) throws IOException, InterruptedException {
+  void assertInvariantsHold(ModelParameters bounds) throws IOException, InterruptedException {
     assertThat(new Spin(directory, model.text(), bounds).search()).isEmpty();
   }
 
@@ -49,7 +49,7 @@ final class ModelChecks {
     System.out.printf(
         "Found the planted bug through the invariant %s%n", violation.get().invariant());
     Optional<TraceReplay.Difference> difference =
-        TraceReplay.firstDifference(model, violation.get().trace());
+        TraceReplay.firstDifference(model, bug.bounds(), violation.get().trace());
 
     assertThat(difference)
         .as("a step in which the cores avoid this: %s", violation.get())
@@ -60,19 +60,20 @@ final class ModelChecks {
   }
 
   /** Replays random walks on the real cores, until the walks have covered every action. */
-  void assertCoresMatchRandomWalks(Function<Random, Bounds> boundsOfWalk)
+  void assertCoresMatchRandomWalks(int defaultWalks, Function<Random, ModelParameters> boundsOfWalk)
       throws IOException, InterruptedException {
     long seed = Long.getLong("tidemark.model.seed", new Random().nextLong());
-    int minWalks = Integer.getInteger("tidemark.model.walks", 30);
+    int minWalks = Integer.getInteger("tidemark.model.walks", defaultWalks);
     System.out.println("Repeat these walks with -Dtidemark.model.seed=" + seed);
     Random random = new Random(seed);
     List<String> actions = model.actions();
     Map<String, Integer> counts = new TreeMap<>();
 
     for (int walks = 1; walks <= minWalks + MAX_EXTRA_WALKS; walks++) {
-      Spin spin = new Spin(directory, model.text(), boundsOfWalk.apply(random));
+      ModelParameters bounds = boundsOfWalk.apply(random);
+      Spin spin = new Spin(directory, model.text(), bounds);
       List<Step> walk = spin.randomWalk(random.nextInt(1, Integer.MAX_VALUE), WALK_STEPS);
-      assertThat(TraceReplay.firstDifference(model, walk)).as("seed %s", seed).isEmpty();
+      assertThat(TraceReplay.firstDifference(model, bounds, walk)).as("seed %s", seed).isEmpty();
       walk.forEach(step -> counts.merge(step.action(), 1, Integer::sum));
       if (walks >= minWalks && counts.size() == actions.size()) {
         break;

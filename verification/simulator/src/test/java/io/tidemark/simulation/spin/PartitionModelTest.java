@@ -53,6 +53,7 @@ class PartitionModelTest {
   void the_implementation_matches_the_model_on_random_traces_that_cover_every_action()
       throws Exception {
     checks.assertCoresMatchRandomWalks(
+        /* defaultWalks= */ 30,
         random -> {
           Disks disks = random.nextBoolean() ? Disks.REPORTED_LOSS : Disks.SILENT_LOSS;
           return new Bounds(WALK_RECORDS, /* faults= */ WALK_STEPS, disks);

@@ -22,7 +22,7 @@ final class PartitionReplay implements TraceReplay.Cores {
   }
 
   @Override
-  public void perform(String action, int broker) {
+  public void perform(String action, int broker, int peer) {
     switch (action) {
       case "LEAD", "FOLLOW" -> replicas.get(broker).applyView(controller.viewFor(broker));
       case "PRODUCE" -> {

@@ -42,6 +42,6 @@ class PushModelTest {
   void the_implementation_matches_the_model_on_random_traces_that_cover_every_action()
       throws Exception {
     checks.assertCoresMatchRandomWalks(
-        random -> new Bounds(WALK_RECORDS, /* faults= */ WALK_STEPS));
+        /* defaultWalks= */ 30, random -> new Bounds(WALK_RECORDS, /* faults= */ WALK_STEPS));
   }
 }

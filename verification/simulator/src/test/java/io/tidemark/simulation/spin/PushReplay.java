@@ -56,7 +56,7 @@ final class PushReplay implements TraceReplay.Cores {
   }
 
   @Override
-  public void perform(String action, int process) {
+  public void perform(String action, int process, int peer) {
     switch (action) {
       case "LEARN" -> replicas.get(process).applyView(viewFor(process));
       case "PRODUCE" -> replicas.get(process).produce();

@@ -135,17 +135,23 @@ final class ReplayedReplica {
    * and later any pushes that answer the same fetch.
    */
   void serve(FetchRequest fetch, Consumer<FetchResponse> callback) {
-    FetchRequest withoutWait =
-        new FetchRequest(
-            fetch.fetcher(),
-            fetch.partition(),
-            fetch.leaderEpoch(),
-            fetch.fetchOffset(),
-            fetch.lastFetchedEpoch(),
-            /* maxWaitMs= */ 0,
-            fetch.minBytes(),
-            fetch.maxBytes());
-    handleRequest(withoutWait, /* internal= */ false, callback);
+    handleRequest(withoutWait(fetch), /* internal= */ false, callback);
+  }
+
+  static FetchRequest withoutWait(FetchRequest fetch) {
+    return new FetchRequest(
+        fetch.fetcher(),
+        fetch.partition(),
+        fetch.leaderEpoch(),
+        fetch.fetchOffset(),
+        fetch.lastFetchedEpoch(),
+        /* maxWaitMs= */ 0,
+        fetch.minBytes(),
+        fetch.maxBytes());
+  }
+
+  static ByteBuffer readOneRecord(ScenarioDisk disk, ReplicaEffect.ReadAndRespond read) {
+    return disk.read(read.log(), read.fromOffset(), read.limitOffset(), READ_MAX_BYTES);
   }
 
   /** Delivers a response, unless it is addressed to the actor from before a restart. */
@@ -204,9 +210,7 @@ final class ReplayedReplica {
     } else if (effect instanceof ReplicaEffect.Respond respond) {
       pendingRequests.respond(respond.token(), respond.response());
     } else if (effect instanceof ReplicaEffect.ReadAndRespond read) {
-      ByteBuffer records =
-          disk.read(read.log(), read.fromOffset(), read.limitOffset(), READ_MAX_BYTES);
-      pendingRequests.respond(read.token(), read.responseWith(records));
+      pendingRequests.respond(read.token(), read.responseWith(readOneRecord(disk, read)));
     } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
       pendingRequests.keepForPushes(fetch);
     } else if (effect instanceof ReplicaEffect.Push push) {
@@ -214,14 +218,16 @@ final class ReplayedReplica {
     }
   }
 
-  /** Describes the durable log as the models do, where 0 stands for no epoch. */
   String describe() {
-    LogState log = disk.state();
+    return describe(disk.state(), core.highWatermark());
+  }
+
+  /** Describes a durable log as the models do, where 0 stands for no epoch. */
+  static String describe(LogState log, long highWatermark) {
     String epochs =
         LongStream.range(0, log.endOffset())
             .mapToObj(offset -> log.epochs().epochAt(offset) + ",")
             .collect(Collectors.joining());
-    return "log=%s latest=%s hw=%s"
-        .formatted(epochs, Math.max(0, log.lastEpoch()), core.highWatermark());
+    return "log=%s latest=%s hw=%s".formatted(epochs, Math.max(0, log.lastEpoch()), highWatermark);
   }
 }

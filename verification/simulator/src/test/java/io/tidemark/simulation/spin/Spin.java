@@ -21,7 +21,7 @@ final class Spin {
   private static final Pattern INCLUDE = Pattern.compile("#include \"(.+)\"");
   private static final Duration TIMEOUT = Duration.ofMinutes(30);
   private static final int MAX_DEPTH = 10_000;
-  private static final int MAX_MEMORY_MB = 3_000;
+  private static final int MAX_MEMORY_MB = 5_500;
   private static final Pattern VIOLATION = Pattern.compile("assertion violated +(.*) \\(at depth");
   private static final Pattern STATES = Pattern.compile("(\\S+) states, stored");
 
@@ -34,9 +34,9 @@ final class Spin {
   }
 
   private final Path directory;
-  private final Bounds bounds;
+  private final ModelParameters bounds;
 
-  Spin(Path directory, String model, Bounds bounds) throws IOException {
+  Spin(Path directory, String model, ModelParameters bounds) throws IOException {
     this.directory = directory;
     this.bounds = bounds;
     Files.writeString(directory.resolve(MODEL_FILE), model);
@@ -67,7 +67,7 @@ final class Spin {
   Optional<Counterexample> searchToDepth(int maxDepth) throws IOException, InterruptedException {
     // Spin generates the search as a C program. Optimizing it pays off only for a long search.
     runSpin("-a");
-    String optimization = bounds.records() * bounds.faults() > 2 ? "-O1" : "-O0";
+    String optimization = bounds.isLongSearch() ? "-O1" : "-O0";
     run(
         List.of(
             "gcc",
@@ -79,6 +79,7 @@ final class Spin {
             "-o",
             "pan",
             "pan.c"));
+    long startNanos = System.nanoTime();
     // With -E, a state without an enabled action is no error, because the bounds cause such states.
     String report = run(List.of(directory.resolve("pan").toString(), "-E", "-n", "-m" + maxDepth));
 
@@ -92,7 +93,9 @@ final class Spin {
         .contains("Full statespace search", "errors: 0")
         .doesNotContain("Search not completed", "depth too small");
     String states = STATES.matcher(report).results().findFirst().orElseThrow().group(1);
-    System.out.printf("The invariants hold in all %s states within %s%n", states, bounds);
+    System.out.printf(
+        "The invariants hold in all %s states within %s, searched in %s ms%n",
+        states, bounds, TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos));
     return Optional.empty();
   }
 

@@ -31,7 +31,7 @@ final class TraceReplay {
 
   /** The real code that corresponds to one model. */
   interface Cores {
-    void perform(String action, int process);
+    void perform(String action, int process, int peer);
 
     /** Describes the state as the model's {@code printState} does. */
     String describe();
@@ -39,15 +39,16 @@ final class TraceReplay {
 
   private TraceReplay() {}
 
-  static Optional<Difference> firstDifference(Model model, List<Step> trace) {
+  static Optional<Difference> firstDifference(
+      Model model, ModelParameters bounds, List<Step> trace) {
     AtomicLong now = new AtomicLong();
-    Cores cores = model.createCores(now::get);
+    Cores cores = model.createCores(bounds, now::get);
     List<Step> performed = new ArrayList<>();
     for (Step step : trace) {
       performed.add(step);
       now.addAndGet(STEP_NANOS);
       try {
-        cores.perform(step.action(), step.process());
+        cores.perform(step.action(), step.process(), step.peer());
       } catch (RuntimeException e) {
         throw new AssertionError(
             "The cores failed in the last of these steps:\n" + Step.format(performed), e);
