@@ -23,6 +23,7 @@ import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.quorum.model.ElectionReason;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
+import io.tidemark.internal.quorum.model.VoterChange;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.replication.ReplicaEffect.Persist;
@@ -262,6 +263,28 @@ class LeadingTest {
   void an_append_does_not_store_the_uncommitted_records_before_it_as_committed() {
     LoneMember leader = activeLeader().handle(append(1, 1)).handle(append(1, 1));
 
+    assertEquals(1, leader.disk.state().highWatermark());
+  }
+
+  @Test
+  void an_append_does_not_store_the_uncommitted_records_of_earlier_epochs_as_committed() {
+    LoneMember member =
+        LoneMember.restartedWith(
+            records(/* epoch= */ 0, /* from= */ 0, /* count= */ 5, /* highWatermark= */ 2));
+
+    elect(member.advanceMs(1_000)).handle(append(1, 1));
+
+    assertEquals(7, member.disk.state().endOffset());
+    assertEquals(2, member.disk.state().highWatermark());
+  }
+
+  @Test
+  void a_voter_change_does_not_store_the_uncommitted_records_before_it_as_committed() {
+    LoneMember leader = activeLeader().handle(append(1, 1));
+
+    leader.handle(new QuorumInput.VoterChangeRequested(/* token= */ 1, new VoterChange.Remove(3)));
+
+    assertEquals(3, leader.disk.state().endOffset());
     assertEquals(1, leader.disk.state().highWatermark());
   }
 
