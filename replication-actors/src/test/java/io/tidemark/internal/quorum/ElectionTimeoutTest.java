@@ -85,6 +85,17 @@ class ElectionTimeoutTest {
   }
 
   @Test
+  void the_resignation_of_another_voter_does_not_make_a_follower_suspect_its_leader() {
+    var resignation =
+        new EndQuorumEpoch(
+            EPOCH, /* leaderId= */ 2, directory(1), List.of(1), ResignationCause.SHUTDOWN);
+
+    LoneMember member = follower().handle(new EndEpochReceived(resignation));
+
+    assertFalse(requestsVotes(member.advanceMs(1)));
+  }
+
+  @Test
   void a_slow_disk_extends_the_election_timeout_by_three_writes() {
     LoneMember member = LoneMember.restartedWith();
     member.flushesAtOnce = false;
