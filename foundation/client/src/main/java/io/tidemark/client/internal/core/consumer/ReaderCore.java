@@ -33,10 +33,10 @@ import org.jspecify.annotations.Nullable;
  * to carry out.
  *
  * <p>Requests normally go to the leader, which may redirect the reader to an in-sync replica in the
- * reader's rack (KIP-392). If that replica fails, the reader returns to the leader, which alone can
- * decide that an offset is out of range. If the leader's disk fails, the reader tries the other
- * in-sync replicas. A reader that was created for one specific broker fetches only from that
- * broker.
+ * reader's rack (KIP-392). If that replica fails or leaves the ISR, the reader returns to the
+ * leader, which alone can decide that an offset is out of range. If the leader's disk fails, the
+ * reader tries the other in-sync replicas. A reader that was created for one specific broker
+ * fetches only from that broker.
  *
  * <p>Invariant: the reader never fetches from a leader whose epoch is older than that of the record
  * before the read position (KIP-320), because a deposed leader's log may end too early. The reader
@@ -374,6 +374,13 @@ public final class ReaderCore {
     }
     if (hasLeaderChanged || requireState().partitionEpoch() < newState.partitionEpoch()) {
       state = newState;
+    }
+    if (preferredReplica >= 0 && !requireState().isr().contains(preferredReplica)) {
+      // The replica still responds, but may receive no more records.
+      if (wasSentToPreferredReplica()) {
+        retryState.complete(now);
+      }
+      clearPreferredReplica(now);
     }
     if (!retryState.isOpen()) {
       maybeSend(now, effects);

@@ -104,6 +104,20 @@ class PreferredReadReplicaTest {
   }
 
   @Test
+  void a_reader_returns_to_the_leader_as_soon_as_its_preferred_replica_has_left_the_isr() {
+    theLeaderNamesAPreferredReadReplica();
+    long parkedFetch = lastSend.requestId();
+    var shrunk =
+        new PartitionState(List.of(1, 2, 3), List.of(1, 3), List.of(), LEADER, 3, 4, false);
+
+    recordFetch(reader.handleMetadata(new UUID(7, 7), shrunk, now));
+
+    assertEquals(LEADER, lastSend.broker());
+    assertEquals("", requestedRack(), "a leader with an older ISR must not send the reader back");
+    assertEquals(List.of(), reader.handleResponse(parkedFetch, served(), now));
+  }
+
+  @Test
   void only_an_out_of_range_error_from_the_leader_is_final() {
     theLeaderNamesAPreferredReadReplica();
     respond(failed(ErrorCode.OFFSET_OUT_OF_RANGE));
