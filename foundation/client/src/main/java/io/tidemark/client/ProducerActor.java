@@ -39,6 +39,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -89,6 +90,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private final ActorRef<ControllerAnswered> producerIdAdapter;
   private final ActorRef<ReplicaMessage.Reply> produceResponseAdapter;
   private final ProducerMemoryLimiter memory;
+  private final AtomicLong firstProducerId;
   private final SendQueue sendQueue;
   private final SendResultDispatcher results;
   private final int clientMaxBatchBytes;
@@ -135,6 +137,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     this.timers = timers;
     this.lingerTimer = new PreciseTimer<>(context.getSelf(), new LingerExpired());
     this.memory = setup.memory();
+    this.firstProducerId = setup.firstProducerId();
     this.sendQueue = sendQueue;
     this.results = setup.results();
     int firstPartition = ThreadLocalRandom.current().nextInt(Integer.MAX_VALUE);
@@ -149,12 +152,19 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     timers.startSingleTimer(new RefreshMetadata(), core.metadataMaxAge());
   }
 
+  /**
+   * The settings, and the objects that the actor shares with the rest of its producer.
+   *
+   * @param firstProducerId the first ID that any of the producer's topics has received, or −1. A
+   *     producer never starts a second actor for a topic, which would use sequence numbers twice
+   */
   record Setup(
       ProducerCoreSettings settings,
       ClusterNodes nodes,
       int maxBatchBytes,
       ProducerMemoryLimiter memory,
-      SendResultDispatcher results) {}
+      SendResultDispatcher results,
+      AtomicLong firstProducerId) {}
 
   static Behavior<Command> create(String topic, SendQueue sendQueue, Setup setup) {
     return Behaviors.setup(
@@ -219,6 +229,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       return execute(core.handleAuthorizationFailure(metadata.error(), metadata.explainError()));
     }
     brokerAddresses = metadata.brokers();
+    core.offerFirstProducerId(firstProducerId.get());
     topicDiscovery.handleMetadata(topic, metadata.topicId() != null, now());
 
     int maxBatchBytes = Math.min(metadata.maxBatchBytes(), clientMaxBatchBytes);
@@ -227,9 +238,11 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   }
 
   private Behavior<Command> onProducerIdReceived(ProducerIdReceived received) {
-    return execute(
-        core.handleProducerIdResponse(
-            received.reply().requestId(), received.reply().response(), now()));
+    ControllerAnswered reply = received.reply();
+    List<ProducerEffect> effects =
+        core.handleProducerIdResponse(reply.requestId(), reply.response(), now());
+    firstProducerId.compareAndSet(-1, core.firstProducerId());
+    return execute(effects);
   }
 
   private Behavior<Command> onTick(Tick tick) {

@@ -23,6 +23,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,6 +61,7 @@ final class RecordSender<K, V> {
   private final TidemarkClient client;
   private final ProducerMemoryLimiter memory;
   private final ProducerClock clock;
+  private final AtomicLong firstProducerId = new AtomicLong(-1);
 
   /**
    * The queue through which the producer's stages are completed. Sharing it lets a flush complete
@@ -237,7 +239,8 @@ final class RecordSender<K, V> {
     return new TopicWriter(
         sendQueue,
         results,
-        client.startProducer(name, sendQueue, results, settings.validated().core(), memory));
+        client.startProducer(
+            name, sendQueue, results, settings.validated().core(), memory, firstProducerId));
   }
 
   /** Returns why a producer cannot write to a topic of this name, or null if the name is valid. */

@@ -45,6 +45,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -189,13 +190,15 @@ public final class TidemarkClient {
       SendQueue sendQueue,
       SendResultDispatcher results,
       ProducerCoreSettings settings,
-      ProducerMemoryLimiter memory) {
+      ProducerMemoryLimiter memory,
+      AtomicLong firstProducerId) {
     return system.systemActorOf(
         ActorFailurePolicy.OWNER_DECIDES.supervise(
             ProducerActor.create(
                 topic,
                 sendQueue,
-                new ProducerActor.Setup(settings, nodes, maxBatchBytes, memory, results))),
+                new ProducerActor.Setup(
+                    settings, nodes, maxBatchBytes, memory, results, firstProducerId))),
         "tidemark-producer-" + UUID.randomUUID(),
         Props.empty());
   }

@@ -51,6 +51,8 @@ final class FakeBroker {
   /** Whether it answers a request for a producer ID only when the next one arrives. */
   volatile boolean delaysProducerIds;
 
+  volatile boolean hasController = true;
+
   private final List<AskController> idRequests = new ArrayList<>();
   private boolean withholdsResponses;
   private int pendingRecords;
@@ -106,7 +108,7 @@ final class FakeBroker {
             AskController.class,
             request -> {
               idRequests.add(request);
-              while (idRequests.size() > (delaysProducerIds ? 1 : 0)) {
+              while (hasController && idRequests.size() > (delaysProducerIds ? 1 : 0)) {
                 AskController oldest = idRequests.remove(0);
                 ProducerIdGiven given = new ProducerIdGiven(ErrorCode.NONE, nextProducerId++);
                 oldest.replyTo().tell(new ControllerAnswered(oldest.requestId(), given));

@@ -164,6 +164,17 @@ class ProducerTest {
   }
 
   @Test
+  void a_running_producer_writes_to_another_topic_while_no_controller_responds() throws Exception {
+    Producer<String, String> producer = Producer.create(settings);
+    get(producer.send(record("tea")));
+    broker.hasController = false;
+
+    get(producer.send(new ProducerRecord<>("invoices", "customer", "cake")));
+
+    assertEquals(List.of("tea", "cake"), broker.values());
+  }
+
+  @Test
   void a_single_record_is_sent_after_its_linger_time_regardless_of_scheduler_ticks()
       throws Exception {
     // Nothing else can send it, as the system's own timers come after the test's timeout.

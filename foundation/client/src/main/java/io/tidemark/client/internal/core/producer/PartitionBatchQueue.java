@@ -64,6 +64,7 @@ final class PartitionBatchQueue {
   private final Deque<OutgoingBatch> inFlight = new ArrayDeque<>();
   private final Map<Long, OutgoingBatch> batchesByRequestId = new HashMap<>();
   private long producerId = -1;
+  private boolean hasHadProducerId;
 
   /** The producer ID and epoch of the latest transaction, or null if none has begun. */
   private @Nullable TransactionalProducer transaction;
@@ -160,9 +161,15 @@ final class PartitionBatchQueue {
         && inFlight.isEmpty();
   }
 
+  /** Returns whether this partition may already have batches of one of the producer's IDs. */
+  boolean hasHadProducerId() {
+    return hasHadProducerId;
+  }
+
   /** Switches to a new producer ID, whose sequence numbers start at 0. */
   void setProducerId(long newProducerId) {
     producerId = newProducerId;
+    hasHadProducerId = true;
     nextSequence = 0;
     hasSequenceGap = false;
     leaderKnowsProducer = false;

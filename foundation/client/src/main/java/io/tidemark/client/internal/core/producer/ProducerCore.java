@@ -86,6 +86,12 @@ public final class ProducerCore {
    */
   private int partitionCount;
 
+  /**
+   * The ID with which every partition begins, or −1 until the producer has one. Sequence numbers
+   * are counted per partition, so a running producer needs no controller for a further partition.
+   */
+  private long firstProducerId = -1;
+
   private long nextRequestId;
   private long nextMetadataRequestAt;
   private final RetryState producerIdRequest = new RetryState(new RequestIdGenerator(1));
@@ -164,7 +170,10 @@ public final class ProducerCore {
 
   private void sendDueBatches(
       PartitionBatchQueue queue, int partition, long now, List<ProducerEffect> effects) {
-    if (queue.needsProducerId()) {
+    if (queue.needsProducerId() && !queue.hasHadProducerId() && firstProducerId >= 0) {
+      queuesNeedingProducerId.remove(queue);
+      queue.setProducerId(firstProducerId);
+    } else if (queue.needsProducerId()) {
       queuesNeedingProducerId.add(queue);
       maybeRequestProducerId(now, effects);
     }
@@ -205,6 +214,22 @@ public final class ProducerCore {
     return List.of();
   }
 
+  /** Returns the ID with which this topic's partitions begin, or −1 if there is none yet. */
+  public long firstProducerId() {
+    return firstProducerId;
+  }
+
+  /**
+   * Lets this topic's partitions begin with the given ID, unless they already have one.
+   *
+   * @param producerId an ID that was never used for this topic, or −1 for none
+   */
+  public void offerFirstProducerId(long producerId) {
+    if (firstProducerId < 0) {
+      firstProducerId = producerId;
+    }
+  }
+
   /**
    * Sets a new producer ID for all partitions that need one. Each partition has its own sequence
    * numbers.
@@ -212,6 +237,7 @@ public final class ProducerCore {
   List<ProducerEffect> assignProducerId(long producerId, long now) {
     List<ProducerEffect> effects = new ArrayList<>();
     producerIdRequest.complete(0);
+    offerFirstProducerId(producerId);
     List<PartitionBatchQueue> waiting = List.copyOf(queuesNeedingProducerId);
     queuesNeedingProducerId.clear();
     for (PartitionBatchQueue queue : waiting) {

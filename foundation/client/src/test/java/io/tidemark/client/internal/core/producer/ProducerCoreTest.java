@@ -40,6 +40,19 @@ class ProducerCoreTest {
   }
 
   @Test
+  void a_running_producer_writes_to_another_partition_without_asking_the_controller() {
+    ProducerFixture running = ProducerFixture.ready(ProducerFixture.SETTINGS);
+    running.setPartitionCount(2);
+
+    running.send(1, "first record of this partition");
+
+    assertEquals(List.of(), running.drainEffects(ProducerEffect.RequestProducerId.class));
+    var batch = ProducerFixture.batchOf(running.drainSentBatches().get(0));
+    assertEquals(77, batch.producerId());
+    assertEquals(0, batch.baseSequence());
+  }
+
+  @Test
   void at_most_five_batches_are_in_flight() {
     producer.sendRecords(7);
 
