@@ -57,7 +57,7 @@ class DispatchTest {
           new Exemption(
               "ActiveController ControllerRequest",
               "refused: ControllerReplicaCore gives them to the quorum, or to the backups",
-              "RunBackupTask AddVoter DescribeQuorum RemoveVoter ResignController"),
+              "RunBackupTask AddVoter ConfirmMetadataOffset DescribeQuorum RemoveVoter ResignController"),
           new Exemption(
               "BrokerActor BrokerEffect",
               "LogFileEffectExecutor does the others",
@@ -106,7 +106,7 @@ class DispatchTest {
               "the others must not expand an ISR, and must wait for their commit",
               "ActivateBroker AddVoter AlterAcls AlterPartitionReassignment AlterSettings"
                   + " AlterTopicConfigs BrokerDied"
-                  + " ConfirmForeignEpoch ConfirmSession"
+                  + " ConfirmForeignEpoch ConfirmMetadataOffset ConfirmSession"
                   + " AddClusterMember ClaimRecognition RemoveClusterMembers"
                   + " CreateInternalTopic CreatePartitions CreateTopic DeleteTopic DescribeBackups"
                   + " DescribeQuorum DescribeTopicConfigs DrainBroker ElectLeader FinishRestore"
@@ -237,7 +237,7 @@ class DispatchTest {
               "StateTopicGuard ControllerRequest",
               "the others are no topic requests, or concern only replicas",
               "ActivateBroker AddVoter AlterAcls AlterPartition AlterPartitionReassignment"
-                  + " AlterPartitions AlterSettings BrokerDied ConfirmForeignEpoch ConfirmSession CreateInternalTopic"
+                  + " AlterPartitions AlterSettings BrokerDied ConfirmForeignEpoch ConfirmMetadataOffset ConfirmSession CreateInternalTopic"
                   + " DescribeBackups DescribeQuorum DescribeTopicConfigs DrainBroker ElectLeader"
                   + " FinishRestore Heartbeat HostState InitProducerId ListAcls RaiseLevel"
                   + " RegisterBroker RemoveMachineType RemoveVoter ReportDisk ReportReplicas"

@@ -137,7 +137,7 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
 
   private boolean isStillAssigned(TopicDescribed topic) {
     int partition = target.partition().partition();
-    // The responding broker may not know an added partition yet.
+    // A restore can take back an added partition.
     return partition >= topic.partitions().size()
         || topic.partitions().get(partition).replicas().contains(target.broker());
   }

@@ -124,27 +124,10 @@ final class MetadataClient {
             response ->
                 switch (response.error()) {
                   case NONE -> CompletableFuture.completedFuture(request.topicId());
-                  case TOPIC_ALREADY_EXISTS -> awaitTopicId(topic);
+                  case TOPIC_ALREADY_EXISTS ->
+                      describeTopic(topic).thenApply(TopicDescription::topicId);
                   default -> throw toException(topic, response);
                 });
-  }
-
-  /**
-   * Looks up the ID of an existing topic. It retries while the topic is unknown, because the broker
-   * that responds may learn of the topic later than the controller.
-   */
-  private CompletionStage<UUID> awaitTopicId(String topic) {
-    return fetchMetadata(
-            topic, metadata -> metadata.topicId() != null || metadata.error() != ErrorCode.NONE)
-        .thenApply(
-            metadata -> {
-              UUID id = metadata.topicId();
-              if (id == null) {
-                throw new TopicException(
-                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, topic, "it was deleted meanwhile");
-              }
-              return id;
-            });
   }
 
   CompletionStage<TopicDescription> describeTopic(String topic) {
@@ -172,17 +155,13 @@ final class MetadataClient {
    * @param topic null to ask only about the brokers
    */
   CompletionStage<TopicDescribed> fetchMetadata(@Nullable String topic) {
-    return fetchMetadata(topic, metadata -> true);
-  }
 
-  private CompletionStage<TopicDescribed> fetchMetadata(
-      @Nullable String topic, Predicate<TopicDescribed> isFinal) {
     return RequestRetrier.mapNoResponse(
             retrier.askAnyBroker(
                 TopicDescribed.class,
                 replyTo -> new DescribeTopic(topic, replyTo),
                 METADATA_RETRY_AFTER,
-                isFinal),
+                metadata -> true),
             noResponse -> new TopicException(noResponse.error(), topic, noResponse.getMessage()))
         .thenApply(MetadataClient::requireDescribed);
   }

@@ -17,9 +17,7 @@ import io.tidemark.client.internal.core.consumer.ReaderEffect;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmForeignEpoch;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.text.EscapingLogger;
@@ -110,6 +108,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private final CompletableFuture<Done> terminated;
   private @Nullable UUID topicId;
+  private long metadataOffset;
 
   private boolean isTickScheduled;
 
@@ -191,14 +190,9 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     return requests.size() == 1 ? execute(startRequest(request)) : this;
   }
 
-  /**
-   * Passes a request to the core, together with the newest leader epoch that any reader of this
-   * client has seen for the partition.
-   */
   private List<ReaderEffect> startRequest(ReaderRequest request) {
-    if (topicId != null) {
-      core.raiseMinLeaderEpoch(
-          nodes.lastSeenEpochs().updateAndGet(new PartitionId(topicId, partition), -1));
+    if (nodes.metadata().isOutdated(metadataOffset)) {
+      core.markMetadataOutdated();
     }
     if (request instanceof Read read) {
       return core.read(read.offset(), read.lastEpoch(), read.maxBytes(), now());
@@ -232,19 +226,15 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       return this;
     }
     brokerAddresses = metadata.brokers();
+    metadataOffset = metadata.metadataOffset();
     UUID describedId = metadata.topicId();
     if (describedId == null
         || metadata.partitions().size() <= partition
         || (requiredTopicId != null && !requiredTopicId.equals(describedId))) {
       return execute(core.handleMetadata(null, null, now()));
     }
-    core.resetIfTopicRecreated(describedId);
     topicId = describedId;
-    PartitionState state = metadata.partitions().get(partition);
-    int knownEpoch = Math.max(core.minLeaderEpoch(), state.leaderEpoch());
-    core.raiseMinLeaderEpoch(
-        nodes.lastSeenEpochs().updateAndGet(new PartitionId(topicId, partition), knownEpoch));
-    return execute(core.handleMetadata(topicId, state, now()));
+    return execute(core.handleMetadata(topicId, metadata.partitions().get(partition), now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {

@@ -51,8 +51,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Unless a method names another exception, its stage fails with {@link TopicException} if the
  * request is rejected or gets no response within {@code tidemark.client.api-timeout}. After a
- * timeout, a change may or may not have been made. Brokers apply a change shortly after its stage
- * completes, so a description that is requested immediately may not show the change yet.
+ * timeout, a change may or may not have been made. Once a change's stage has completed, this
+ * client's descriptions show the change. Other clients may see it a moment later.
  */
 public final class TidemarkAdmin {
   private static final Duration VOTER_CHANGE_TIMEOUT = Duration.ofSeconds(35);
@@ -131,7 +131,7 @@ public final class TidemarkAdmin {
     return pool.deliver(
         describeTopic(topic)
             .thenCompose(
-                described -> sendChange(topic, new DeleteTopic(topic, described.topicId()))));
+                described -> sendDeletion(described, new DeleteTopic(topic, described.topicId()))));
   }
 
   /**
@@ -149,9 +149,8 @@ public final class TidemarkAdmin {
         describeTopic(TopicName.MACHINES + type)
             .thenCompose(
                 topic ->
-                    sendChange(
-                        topic.topic(),
-                        new ControllerRequest.RemoveMachineType(type, topic.topicId()))));
+                    sendDeletion(
+                        topic, new ControllerRequest.RemoveMachineType(type, topic.topicId()))));
   }
 
   /**
@@ -286,6 +285,15 @@ public final class TidemarkAdmin {
         metadata
             .sendOrFail(null, new DescribeQuorum())
             .thenApply(described -> Results.toQuorumInfo(((QuorumDescribed) described).quorum())));
+  }
+
+  private CompletionStage<Done> sendDeletion(TopicDescription topic, ControllerRequest request) {
+    return sendChange(topic.topic(), request)
+        .thenApply(
+            done -> {
+              nodes.metadata().recordDeletion(topic.topicId());
+              return done;
+            });
   }
 
   private CompletionStage<Done> sendChange(@Nullable String topic, ControllerRequest request) {

@@ -129,7 +129,8 @@ final class FakeBroker {
         Collections.nCopies(partitions, state),
         Map.of(ID, address),
         all,
-        ID);
+        ID,
+        /* metadataOffset= */ 1);
   }
 
   private Behavior<ReplicaMessage> replica() {

@@ -41,7 +41,8 @@ class LateResponsesTest implements BrokerTransport {
           List.of(ClientFixtures.ONLY_ON_BROKER_1),
           Map.of(1, "a:1"),
           /* unfenced= */ List.of(1),
-          /* controllerId= */ 1);
+          /* controllerId= */ 1,
+          /* metadataOffset= */ 1);
 
   private final BlockingQueue<CompletableFuture<Object>> pendingRequests =
       new LinkedBlockingQueue<>();

@@ -98,7 +98,8 @@ final class ScriptedBroker {
         isKnown ? List.of(state) : List.of(),
         Map.of(ID, address),
         all,
-        ID);
+        ID,
+        /* metadataOffset= */ leaderEpoch);
   }
 
   private void handleReplicaRequest(Ask envelope) {

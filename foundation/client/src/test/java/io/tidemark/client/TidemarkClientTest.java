@@ -247,13 +247,17 @@ class TidemarkClientTest {
     impatientBroker.leaderEpoch = 4;
     PartitionReader next = get(fresh.reader(TOPIC, 0));
 
-    for (CompletionStage<?> result :
-        retryUntilAllResponses(
-            () -> List.of(next.latest(), next.firstSince(Instant.EPOCH), next.fetch(3)))) {
-      ReadException failure = failureOf(ReadException.class, result);
-      assertEquals(ErrorCode.UNKNOWN_LEADER_EPOCH, failure.error());
-      assertMessageContains(failure, "epoch 5", "epoch 4");
-    }
+    assertFailsForOldMetadata(
+        () -> List.of(next.latest(), next.firstSince(Instant.EPOCH), next.fetch(3)));
+  }
+
+  /** Repeats the requests until all of them have received the broker's outdated response. */
+  private static void assertFailsForOldMetadata(Supplier<List<CompletionStage<?>>> requests) {
+    polling()
+        .until(
+            () -> requests.get().stream().map(it -> failureOf(ReadException.class, it)).toList(),
+            failures ->
+                failures.stream().allMatch(it -> it.getMessage().contains("older metadata")));
   }
 
   @Test
@@ -267,8 +271,7 @@ class TidemarkClientTest {
 
     impatientBroker.leaderEpoch = 1;
 
-    assertEquals(
-        ErrorCode.UNKNOWN_LEADER_EPOCH, failureOf(ReadException.class, first.latest()).error());
+    assertFailsForOldMetadata(() -> List.of(first.latest()));
   }
 
   @Test
@@ -461,7 +464,7 @@ class TidemarkClientTest {
                 .sorted()
                 .limit(TopicsListed.MAX_TOPICS)
                 .forEach(name -> page.put(name, all.get(name)));
-            list.replyTo().tell(new TopicsListed(ErrorCode.NONE, page));
+            list.replyTo().tell(new TopicsListed(ErrorCode.NONE, page, /* metadataOffset= */ 1));
           }
         });
 
@@ -494,7 +497,8 @@ class TidemarkClientTest {
     broker.respondWith(
         message -> {
           if (message instanceof ListTopics list) {
-            list.replyTo().tell(new TopicsListed(ErrorCode.NONE, Map.of()));
+            list.replyTo()
+                .tell(new TopicsListed(ErrorCode.NONE, Map.of(), /* metadataOffset= */ 1));
           } else if (message instanceof AskGroup envelope
               && envelope.request() instanceof GroupRequest.DescribeGroup) {
             envelope

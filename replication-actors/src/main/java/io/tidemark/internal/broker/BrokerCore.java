@@ -162,7 +162,7 @@ public final class BrokerCore {
     } else if (input instanceof BrokerInput.ControllerMoved moved) {
       handleControllerChange(moved, nowNanos, effects);
     } else if (input instanceof BrokerInput.ControllerResponded received) {
-      handleControllerResponse(received.requestId(), received.response(), nowNanos, effects);
+      handleControllerResponse(received, nowNanos, effects);
     } else if (input instanceof BrokerInput.ClockRead reading) {
       handleClockReading(reading.wallClockMs(), nowNanos, effects);
     } else if (input instanceof BrokerInput.StandbysLoaded standbys) {
@@ -379,14 +379,16 @@ public final class BrokerCore {
 
   /** Passes the controller's response to the part of the broker that sent the request. */
   private void handleControllerResponse(
-      long requestId, ControllerResponse response, long nowNanos, List<BrokerEffect> effects) {
+      BrokerInput.ControllerResponded received, long nowNanos, List<BrokerEffect> effects) {
+    long requestId = received.requestId();
+    ControllerResponse response = received.response();
     if (reportRetry.awaitsResponse(requestId)) {
       // Errors need no handling, because the report is repeated until the metadata reflects it.
       reportRetry.complete(nowNanos + REPORT_BACKOFF_NANOS);
     } else if (lifecycle.awaits(requestId)) {
       handleLifecycleResponse(requestId, response, nowNanos, effects);
     } else {
-      forwarder.handleResponse(requestId, response, nowNanos, effects);
+      forwarder.handleResponse(received, nowNanos, effects);
     }
   }
 

@@ -8,6 +8,7 @@ import io.tidemark.internal.partition.model.PartitionView;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 
 /**
  * An action, such as contacting the controller or deleting a log, that {@code BrokerCore} returns
@@ -23,8 +24,18 @@ public sealed interface BrokerEffect {
   /** Sends a request to the leader of the quorum. */
   record SendToController(long requestId, ControllerRequest request) implements BrokerEffect {}
 
-  /** Responds to the {@code BrokerInput.ForwardRequested} that has this token. */
-  record Respond(long token, ControllerResponse response) implements BrokerEffect {}
+  /**
+   * Responds to the {@code BrokerInput.ForwardRequested} that has this token.
+   *
+   * @param metadataOffset the offset from which on the metadata shows the request's effect
+   */
+  record Respond(long token, ControllerResponse response, long metadataOffset)
+      implements BrokerEffect {
+    /** Creates a response that no client's view of the metadata has to wait for. */
+    public Respond(long token, ControllerResponse response) {
+      this(token, response, MetadataOffsets.NONE);
+    }
+  }
 
   /** Gives a replica its metadata, and starts the replica if necessary. */
   record ApplyView(PartitionView view) implements BrokerEffect {}

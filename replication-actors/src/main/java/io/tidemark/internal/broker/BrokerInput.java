@@ -6,6 +6,7 @@ import io.tidemark.internal.metadata.MetadataChange;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
@@ -28,8 +29,17 @@ public sealed interface BrokerInput {
    */
   record ControllerMoved(int leader, boolean reachable) implements BrokerInput {}
 
-  /** The response to a {@link BrokerEffect.SendToController}. */
-  record ControllerResponded(long requestId, ControllerResponse response) implements BrokerInput {}
+  /**
+   * The response to a {@link BrokerEffect.SendToController}.
+   *
+   * @param metadataOffset the end of the committed metadata log when the controller responded
+   */
+  record ControllerResponded(long requestId, ControllerResponse response, long metadataOffset)
+      implements BrokerInput {
+    public ControllerResponded(long requestId, ControllerResponse response) {
+      this(requestId, response, MetadataOffsets.NONE);
+    }
+  }
 
   /**
    * A request to forward to the controller.

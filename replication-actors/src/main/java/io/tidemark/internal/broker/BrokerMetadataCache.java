@@ -63,10 +63,10 @@ final class BrokerMetadataCache {
    */
   TopicsListed listTopics(String after) {
     if (!isCurrent) {
-      return new TopicsListed(ErrorCode.BROKER_NOT_AVAILABLE, Map.of());
+      return TopicsListed.failed(ErrorCode.BROKER_NOT_AVAILABLE);
     }
     if (image.backups().isClosedForRestore()) {
-      return new TopicsListed(ErrorCode.RESTORING, Map.of());
+      return TopicsListed.failed(ErrorCode.RESTORING);
     }
     Map<String, UUID> topics = new HashMap<>();
     image.topicsByName().values().stream()
@@ -74,7 +74,7 @@ final class BrokerMetadataCache {
         .sorted(Comparator.comparing(TopicImage::name))
         .limit(TopicsListed.MAX_TOPICS)
         .forEach(topic -> topics.put(topic.name(), topic.id()));
-    return new TopicsListed(ErrorCode.NONE, topics);
+    return new TopicsListed(ErrorCode.NONE, topics, image.nextOffset());
   }
 
   /**
@@ -111,6 +111,7 @@ final class BrokerMetadataCache {
         partitions,
         brokers,
         unfenced,
-        controllerId);
+        controllerId,
+        image.nextOffset());
   }
 }

@@ -6,6 +6,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 import io.tidemark.internal.retry.InFlightRequests;
 import io.tidemark.internal.retry.InFlightRequests.Entry;
 import io.tidemark.internal.retry.RequestIdGenerator;
@@ -81,6 +82,7 @@ final class ControllerRequestForwarder {
           new ControllerResponse.Failed(
               ErrorCode.REQUEST_TIMED_OUT,
               MAX_PENDING + " requests are already waiting for the controller; try again later"),
+          MetadataOffsets.NONE,
           effects);
       return;
     }
@@ -115,7 +117,9 @@ final class ControllerRequestForwarder {
    * retriable error.
    */
   void handleResponse(
-      long requestId, ControllerResponse response, long nowNanos, List<BrokerEffect> effects) {
+      BrokerInput.ControllerResponded received, long nowNanos, List<BrokerEffect> effects) {
+    long requestId = received.requestId();
+    ControllerResponse response = received.response();
     Entry<PendingRequest> entry = pending.get(requestId);
     if (entry == null) {
       return;
@@ -135,7 +139,7 @@ final class ControllerRequestForwarder {
       return;
     }
     pending.remove(requestId);
-    respond(entry.value(), response, effects);
+    respond(entry.value(), response, received.metadataOffset(), effects);
     sendProposals(nowNanos, effects);
   }
 
@@ -160,16 +164,19 @@ final class ControllerRequestForwarder {
     pending.retryOrExpire(
         nowNanos,
         entry -> send(entry, nowNanos, effects),
-        it -> respond(it, it.timeoutResponse, effects));
+        it -> respond(it, it.timeoutResponse, MetadataOffsets.NONE, effects));
     sendProposals(nowNanos, effects);
   }
 
   private void respond(
-      PendingRequest forwarded, ControllerResponse response, List<BrokerEffect> effects) {
+      PendingRequest forwarded,
+      ControllerResponse response,
+      long metadataOffset,
+      List<BrokerEffect> effects) {
     if (forwarded.token == ISR_BATCH_TOKEN) {
       proposals.handleResponse(response, effects);
     } else if (forwarded.token != NO_TOKEN) {
-      effects.add(new BrokerEffect.Respond(forwarded.token, response));
+      effects.add(new BrokerEffect.Respond(forwarded.token, response, metadataOffset));
     }
   }
 }

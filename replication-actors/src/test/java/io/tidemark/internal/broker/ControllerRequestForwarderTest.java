@@ -36,9 +36,10 @@ class ControllerRequestForwarderTest {
     ControllerResponse unknown = new Failed(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, "");
     forwarder.forward(7, request, 0, out);
 
-    forwarder.handleResponse(1, new Failed(ErrorCode.NOT_CONTROLLER, ""), 0, out);
+    forwarder.handleResponse(
+        new BrokerInput.ControllerResponded(1, new Failed(ErrorCode.NOT_CONTROLLER, "")), 0, out);
     forwarder.handleTimePassed(SECOND, out);
-    forwarder.handleResponse(1, unknown, SECOND, out);
+    forwarder.handleResponse(new BrokerInput.ControllerResponded(1, unknown), SECOND, out);
 
     assertEquals(
         List.of(
@@ -53,7 +54,10 @@ class ControllerRequestForwarderTest {
     forwarder.forward(7, new AlterPartitionReassignment("orders", 0, List.of(1)), 0, out);
     forwarder.handleTimePassed(3 * SECOND, out);
     forwarder.handleResponse(
-        1, new Failed(ErrorCode.NOT_CONTROLLER, "it did nothing"), 3 * SECOND, out);
+        new BrokerInput.ControllerResponded(
+            1, new Failed(ErrorCode.NOT_CONTROLLER, "it did nothing")),
+        3 * SECOND,
+        out);
     out.clear();
 
     forwarder.handleTimePassed(31 * SECOND, out);
@@ -100,9 +104,16 @@ class ControllerRequestForwarderTest {
     forwarder.forward(8, proposal(1), 0, out);
     forwarder.forward(9, proposal(2), 0, out);
 
-    forwarder.handleResponse(1, new PartitionsAltered(ErrorCode.NONE, List.of(first)), 0, out);
     forwarder.handleResponse(
-        2, new PartitionsAltered(ErrorCode.NONE, List.of(first, second)), 0, out);
+        new BrokerInput.ControllerResponded(
+            1, new PartitionsAltered(ErrorCode.NONE, List.of(first))),
+        0,
+        out);
+    forwarder.handleResponse(
+        new BrokerInput.ControllerResponded(
+            2, new PartitionsAltered(ErrorCode.NONE, List.of(first, second))),
+        0,
+        out);
 
     assertEquals(
         List.of(
@@ -126,7 +137,10 @@ class ControllerRequestForwarderTest {
     out.clear();
 
     forwarder.handleResponse(
-        1, new PartitionsAltered(ErrorCode.NONE, List.of(response)), SECOND, out);
+        new BrokerInput.ControllerResponded(
+            1, new PartitionsAltered(ErrorCode.NONE, List.of(response))),
+        SECOND,
+        out);
 
     assertEquals(
         List.of(new BrokerEffect.Respond(4, response), controllerRequest(2, proposal(1))), out);

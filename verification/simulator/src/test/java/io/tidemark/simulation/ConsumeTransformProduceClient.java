@@ -57,6 +57,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
 
   private final SimulatedClients clients;
   private final Simulation sim;
+  private final SimulatedClusterNodes nodes;
   private final SeededRandom random;
   private final String id;
   private final boolean legacy;
@@ -83,6 +84,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   ConsumeTransformProduceClient(SimulatedClients clients, String id) {
     this.clients = clients;
     this.sim = clients.sim();
+    this.nodes = new SimulatedClusterNodes(sim);
     this.random = clients.random();
     this.id = id;
     this.legacy = !sim.faults.isHealed() && random.happens(0.4);
@@ -292,7 +294,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   private void execute(List<TransactionEffect> effects) {
     for (TransactionEffect effect : effects) {
       if (effect instanceof TransactionEffect.RequestMetadata send) {
-        clients.describe(
+        nodes.describe(
             send.topic(),
             it ->
                 run(
@@ -355,7 +357,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   private void executeGroupEffects(List<GroupMemberEffect> effects) {
     for (GroupMemberEffect effect : effects) {
       if (effect instanceof GroupMemberEffect.FindCoordinator) {
-        clients.describe(TopicName.GROUPS, it -> handleCoordinatorFound(it.partitions().get(0)));
+        nodes.describe(TopicName.GROUPS, it -> handleCoordinatorFound(it.partitions().get(0)));
       } else if (effect instanceof GroupMemberEffect.Send send) {
         sim.sendToGroupCoordinator(
             send.broker(),
@@ -412,7 +414,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
 
   @Override
   public void requestTopicMetadata() {
-    clients.describe(
+    nodes.describe(
         TransactionChecker.TOPIC,
         it ->
             run(

@@ -127,6 +127,11 @@ public final class InvariantChecker {
         partition(entry.getKey()).checkStateChange(before, entry.getValue());
       }
     }
+    if (newer.deletedTopics() != older.deletedTopics()) {
+      partitions.keySet().stream()
+          .filter(newer::isDeleted)
+          .forEach(id -> partition(id).markDeleted());
+    }
     if (newer.brokers() != older.brokers()) {
       newer.partitions().keySet().forEach(id -> partition(id).checkWellFormed());
     }

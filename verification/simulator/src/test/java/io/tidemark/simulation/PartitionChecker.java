@@ -69,10 +69,15 @@ final class PartitionChecker {
 
   /**
    * Returns the partition's state in the committed metadata, or null until its creation is
-   * committed.
+   * committed, and after its deletion.
    */
   PartitionState state() {
     return state;
+  }
+
+  /** Notes that the partition's topic was deleted, so that no replica has to keep its records. */
+  void markDeleted() {
+    state = null;
   }
 
   /** Returns whether an unclean election may legitimately have lost committed records. */

@@ -34,6 +34,7 @@ final class ProducerClient implements SimProducer.Shell {
   record Receipt(PartitionId partition, long offset, long value, int leaderEpoch) {}
 
   private final Simulation sim;
+  private final SimulatedClusterNodes nodes;
   private final SimulatedClients clients;
   private final ClusterTopology.TopicSpec topic;
   private final int number;
@@ -55,6 +56,7 @@ final class ProducerClient implements SimProducer.Shell {
   ProducerClient(SimulatedClients clients, int number, ClusterTopology.TopicSpec topic, Acks acks) {
     this.clients = clients;
     this.sim = clients.sim();
+    this.nodes = new SimulatedClusterNodes(sim);
     this.number = number;
     this.topic = topic;
     this.acks = acks;
@@ -228,7 +230,7 @@ final class ProducerClient implements SimProducer.Shell {
 
   @Override
   public void requestTopicMetadata() {
-    clients.describe(
+    nodes.describe(
         topic.name(),
         described ->
             core.handleTopicMetadata(

@@ -33,6 +33,7 @@ final class ReaderClient {
   private final String rack;
   private int onlyBroker;
   private ReaderCore core;
+  private SimulatedClusterNodes nodes;
   private long offset;
   private int lastEpoch = -1;
   private boolean seeksStart;
@@ -62,10 +63,11 @@ final class ReaderClient {
   }
 
   /**
-   * Creates a core that remembers nothing of earlier fetches, like the next member of a consumer
-   * group.
+   * Creates a core and a client that remember nothing of earlier fetches and lookups, like the next
+   * member of a consumer group.
    */
   private ReaderCore newCore() {
+    nodes = new SimulatedClusterNodes(sim);
     return new ReaderCore(partition, onlyBroker, rack);
   }
 
@@ -130,7 +132,7 @@ final class ReaderClient {
 
   private void requestTopicMetadata() {
     ReaderCore requesting = core;
-    clients.describe(
+    nodes.describe(
         topic,
         described ->
             execute(

@@ -38,6 +38,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Runs the real {@link BrokerCore} on a simulated node, in place of the broker's actor. It passes
@@ -55,7 +56,7 @@ public final class SimulatedBroker {
   private final SimulatedLogRepair repairs;
   private final SimulatedPeerContacts peerContacts;
   private final Map<PartitionId, SimulatedReplica> replicas = new LinkedHashMap<>();
-  private final Map<Long, Consumer<ControllerResponse>> pendingRequests = new HashMap<>();
+  private final Map<Long, ObjLongConsumer<ControllerResponse>> pendingRequests = new HashMap<>();
   private final Set<PartitionId> quarantining = new HashSet<>();
 
   /** For each partition, an action that sends a delayed duplicate of its last ISR proposal. */
@@ -245,6 +246,11 @@ public final class SimulatedBroker {
    * controller.
    */
   void forwardToController(ControllerRequest request, Consumer<ControllerResponse> requester) {
+    forwardWithOffset(request, (response, offset) -> requester.accept(response));
+  }
+
+  /** Forwards a request, and passes on the response together with its metadata offset. */
+  void forwardWithOffset(ControllerRequest request, ObjLongConsumer<ControllerResponse> requester) {
     long token = nextToken++;
     pendingRequests.put(token, requester);
     handle(new BrokerInput.ForwardRequested(token, request));
@@ -266,15 +272,15 @@ public final class SimulatedBroker {
     if (effect instanceof BrokerEffect.SendToController send) {
       sendToController(
           send.request(),
-          response -> {
+          (response, offset) -> {
             if (sim.clocks.endFaultIfUndetectable(response)) {
               return;
             }
             lastReceivedAt = send.request() instanceof Heartbeat ? sim.now : lastReceivedAt;
-            handle(new BrokerInput.ControllerResponded(send.requestId(), response));
+            handle(new BrokerInput.ControllerResponded(send.requestId(), response, offset));
           });
     } else if (effect instanceof BrokerEffect.Respond respond) {
-      pendingRequests.remove(respond.token()).accept(respond.response());
+      pendingRequests.remove(respond.token()).accept(respond.response(), respond.metadataOffset());
     } else if (effect instanceof BrokerEffect.ApplyView update) {
       deliverView(update.view());
     } else if (effect instanceof BrokerEffect.RemoveReplica remove) {
@@ -311,7 +317,8 @@ public final class SimulatedBroker {
     }
   }
 
-  private void sendToController(ControllerRequest request, Consumer<ControllerResponse> requester) {
+  private void sendToController(
+      ControllerRequest request, ObjLongConsumer<ControllerResponse> requester) {
     int to = controller;
     Runnable delivery =
         () -> {
@@ -319,16 +326,18 @@ public final class SimulatedBroker {
           if (member != null) {
             member.handleRequest(
                 request,
-                response ->
-                    sim.network.send(
-                        to,
-                        node.id,
-                        response,
-                        () -> {
-                          if (isAlive()) {
-                            requester.accept((ControllerResponse) response);
-                          }
-                        }));
+                response -> {
+                  long offset = member.replica.committedOffset();
+                  sim.network.send(
+                      to,
+                      node.id,
+                      response,
+                      () -> {
+                        if (isAlive()) {
+                          requester.accept((ControllerResponse) response, offset);
+                        }
+                      });
+                });
           }
         };
     List<ControllerRequest.AlterPartition> proposals =

@@ -18,6 +18,7 @@ import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
+import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
 import io.tidemark.simulation.engine.SeededRandom;
 import io.tidemark.simulation.engine.VirtualTimeScheduler.Kind;
 import io.tidemark.simulation.plan.SimulationFeature;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 
 /**
  * Creates a simulation's topics, starts its workloads, and provides what all simulated clients
@@ -189,6 +191,19 @@ public final class SimulatedClients {
    * if the broker does not know the topic.
    */
   public void describe(String topic, Consumer<TopicDescribed> result) {
+    lookUp(
+        topic,
+        (described, generation) -> {
+          if (described.topicId() != null) {
+            result.accept(described);
+          }
+        });
+  }
+
+  /**
+   * Requests a topic's metadata from a random broker, and passes it on with that node's generation.
+   */
+  void lookUp(String topic, ObjLongConsumer<TopicDescribed> result) {
     SimulatedBroker broker = anyBroker();
     if (broker == null) {
       return;
@@ -203,14 +218,21 @@ public final class SimulatedClients {
             return;
           }
           TopicDescribed described = broker.core().describeTopic(topic);
-          if (described.error() == ErrorCode.NONE && described.topicId() != null) {
-            sim.network.send(id, CLIENT_ENDPOINT, "metadata", () -> result.accept(described));
+          long generation = broker.node().generation;
+          if (described.error() == ErrorCode.NONE) {
+            sim.network.send(
+                id, CLIENT_ENDPOINT, "metadata", () -> result.accept(described, generation));
           }
         });
   }
 
   /** Sends a request to the controller through a random broker. The response may never arrive. */
   public void sendToController(ControllerRequest request, Consumer<ControllerResponse> result) {
+    askController(request, (answered, generation) -> result.accept(answered.response()));
+  }
+
+  /** Sends a request like {@link #sendToController}, and also passes on the broker's generation. */
+  void askController(ControllerRequest request, ObjLongConsumer<ControllerAnswered> result) {
     SimulatedBroker broker = anyBroker();
     if (broker == null) {
       return;
@@ -222,10 +244,14 @@ public final class SimulatedClients {
         request,
         () -> {
           if (broker.isAlive()) {
-            broker.forwardToController(
+            broker.forwardWithOffset(
                 request,
-                response ->
-                    sim.network.send(id, CLIENT_ENDPOINT, response, () -> result.accept(response)));
+                (response, offset) -> {
+                  var answered = new ControllerAnswered(0, response, offset);
+                  long generation = broker.node().generation;
+                  sim.network.send(
+                      id, CLIENT_ENDPOINT, response, () -> result.accept(answered, generation));
+                });
           }
         });
   }

@@ -50,6 +50,7 @@ public final class SimulatedJournalClient
   private static final long ATTEMPT_NANOS = 40 * MS;
 
   private final Simulation sim;
+  private final SimulatedClusterNodes nodes;
   private final char name;
   private final SessionCore core;
   private final ClientSessionTimer timer = new ClientSessionTimer();
@@ -74,6 +75,7 @@ public final class SimulatedJournalClient
    */
   public SimulatedJournalClient(Simulation sim, char name, int localBroker) {
     this.sim = sim;
+    this.nodes = new SimulatedClusterNodes(sim);
     this.name = name;
     this.reads = new StreamReadCore(TopicName.JOURNAL, localBroker, ATTEMPT_NANOS, this);
     this.core =
@@ -254,7 +256,7 @@ public final class SimulatedJournalClient
 
   @Override
   public void requestMetadata() {
-    sim.clients.describe(
+    nodes.describe(
         TopicName.JOURNAL,
         it ->
             core.handleMetadata(

@@ -15,6 +15,7 @@ import io.tidemark.internal.protocol.replica.SessionResponse;
  */
 class SimulatedMachineSession implements SessionCore.Port {
   final Simulation sim;
+  private final SimulatedClusterNodes nodes;
 
   /** The number of requests that have not completed yet. */
   int pendingRequests;
@@ -32,6 +33,7 @@ class SimulatedMachineSession implements SessionCore.Port {
 
   SimulatedMachineSession(Simulation sim, String topic, char name, int localBroker) {
     this.sim = sim;
+    this.nodes = new SimulatedClusterNodes(sim);
     this.topic = topic;
     var setup = new SessionCore.Setup(topic, localBroker, name, sim.machines.sessionNanos);
     this.core = new SessionCore(setup, this).pacedBy(sim.machines.pacing);
@@ -81,7 +83,7 @@ class SimulatedMachineSession implements SessionCore.Port {
 
   @Override
   public void requestMetadata() {
-    sim.clients.describe(
+    nodes.describe(
         topic,
         it -> {
           if (sim.now >= pausedUntil) {

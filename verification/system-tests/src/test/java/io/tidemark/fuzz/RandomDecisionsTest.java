@@ -68,6 +68,7 @@ class RandomDecisionsTest {
   /** The quorum and the backups decide these; {@link RandomAdministrationTest} sends them. */
   private static final Set<Class<?>> OF_OTHERS =
       Set.of(
+          ControllerRequest.ConfirmMetadataOffset.class,
           ControllerRequest.DescribeQuorum.class,
           ControllerRequest.AddVoter.class,
           ControllerRequest.RemoveVoter.class,

@@ -4,12 +4,14 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.channel.ClientRequestHandler;
+import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
@@ -37,6 +39,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import java.util.stream.Collectors;
 
 /**
@@ -120,13 +123,7 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
       broker.describeTopic(
           caller,
           null,
-          description ->
-              respond.accept(
-                  new TopicsListed(
-                      broker.image().backups().isClosedForRestore()
-                          ? ErrorCode.RESTORING
-                          : description.error(),
-                      listTopics(caller, list.after()))));
+          description -> respond.accept(listTopics(caller, list.after(), description.error())));
     } else if (request instanceof DescribeReplica describe) {
       describeReplica(caller, describe.partition(), respond);
     } else if (request instanceof AskController envelope) {
@@ -134,7 +131,8 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
           caller,
           envelope.request(),
           requestBytes,
-          response -> respond.accept(new ControllerAnswered(envelope.requestId(), response)));
+          (response, offset) ->
+              respond.accept(new ControllerAnswered(envelope.requestId(), response, offset)));
     } else if (request instanceof AskGroup envelope) {
 
       CompletableFuture<GroupResponse> firstResponse = new CompletableFuture<>();
@@ -167,22 +165,31 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
         description.partitions(),
         addresses,
         description.unfenced(),
-        description.controllerId());
+        description.controllerId(),
+        description.metadataOffset());
   }
 
   /**
    * Returns one page of the topics that the caller may describe, as IDs by name. The page begins
    * after the given name, in alphabetical order.
    */
-  private Map<String, UUID> listTopics(Caller caller, String afterName) {
-    return broker.image().topicsByName().values().stream()
-        .filter(topic -> topic.name().compareTo(afterName) > 0)
-        .sorted(Comparator.comparing(TopicImage::name))
-        .filter(
-            topic ->
-                broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE, topic.name())))
-        .limit(TopicsListed.MAX_TOPICS)
-        .collect(Collectors.toMap(TopicImage::name, TopicImage::id));
+  private TopicsListed listTopics(Caller caller, String afterName, ErrorCode readinessError) {
+    MetadataImage image = broker.image();
+    ErrorCode error = image.backups().isClosedForRestore() ? ErrorCode.RESTORING : readinessError;
+    if (error != ErrorCode.NONE) {
+      return TopicsListed.failed(error);
+    }
+    Map<String, UUID> topics =
+        image.topicsByName().values().stream()
+            .filter(topic -> topic.name().compareTo(afterName) > 0)
+            .sorted(Comparator.comparing(TopicImage::name))
+            .filter(
+                topic ->
+                    broker.allows(
+                        caller, RequiredPermission.topic(Operation.DESCRIBE, topic.name())))
+            .limit(TopicsListed.MAX_TOPICS)
+            .collect(Collectors.toMap(TopicImage::name, TopicImage::id));
+    return new TopicsListed(ErrorCode.NONE, topics, image.nextOffset());
   }
 
   /** Responds with the state of this broker's replica of a partition. */
@@ -204,26 +211,28 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
       Caller caller,
       ControllerRequest request,
       int requestBytes,
-      Consumer<ControllerResponse> respond) {
+      ObjLongConsumer<ControllerResponse> respond) {
     if (requestBytes > MAX_CONTROLLER_REQUEST_BYTES) {
       respond.accept(
           request.errorResponse(
               ErrorCode.INVALID_REQUEST,
               "the request has %s bytes; allowed: %s"
-                  .formatted(requestBytes, MAX_CONTROLLER_REQUEST_BYTES)));
+                  .formatted(requestBytes, MAX_CONTROLLER_REQUEST_BYTES)),
+          MetadataOffsets.NONE);
     } else if (controllerRequestPermits.tryAcquire()) {
-      broker.sendToController(
+      broker.sendToControllerWithOffset(
           caller,
           request,
-          response -> {
+          (response, offset) -> {
             controllerRequestPermits.release();
-            respond.accept(response);
+            respond.accept(response, offset);
           });
     } else {
       respond.accept(
           request.errorResponse(
               ErrorCode.REQUEST_TIMED_OUT,
-              "too many clients wait for the controller; nothing was done, try again"));
+              "too many clients wait for the controller; nothing was done, try again"),
+          MetadataOffsets.NONE);
     }
   }
 }

@@ -5,6 +5,7 @@ import io.tidemark.internal.broker.access.ResponseDispatchingBroker;
 import io.tidemark.internal.kafka.admin.AclRequests;
 import io.tidemark.internal.kafka.common.KafkaClientIdentity;
 import io.tidemark.internal.kafka.common.KafkaSettings;
+import io.tidemark.internal.kafka.common.MetadataCatchUp;
 import io.tidemark.internal.kafka.common.RequestExchange;
 import io.tidemark.internal.kafka.group.ClassicMembershipRequests;
 import io.tidemark.internal.kafka.group.ConsumerHeartbeatRequests;
@@ -70,6 +71,7 @@ final class RequestRouter {
   private final Executor networkThread;
   private final ProduceRequests produceRequests;
   private final PendingLeaderships pendingLeaderships;
+  private final MetadataCatchUp catchUp;
   private final ApiVersionCollection supportedVersions = new ApiVersionCollection();
 
   /**
@@ -88,6 +90,7 @@ final class RequestRouter {
     this.networkThread = networkThread;
     this.clientMemory = clientMemory;
     this.pendingLeaderships = new PendingLeaderships(brokerId, broker);
+    this.catchUp = new MetadataCatchUp(broker);
     this.handlers = new ApiHandlers(broker);
     this.produceRequests = new ProduceRequests(broker);
     handlers.register(ApiKeys.API_VERSIONS, this::handleApiVersions);
@@ -215,7 +218,7 @@ final class RequestRouter {
     return new RequestsAwaitingLeadership.Request(
         pendingLeaderships.waitConditionsFor(request),
         System.nanoTime(),
-        () -> dispatch(request, context, caller, exchange));
+        () -> catchUp.runWhenCaughtUp(request, () -> dispatch(request, context, caller, exchange)));
   }
 
   /**

@@ -18,6 +18,10 @@ public record RequiredPermission(Operation operation, Resource resource, String 
   /** The permission for requests between nodes. */
   public static final RequiredPermission CLUSTER_ACTION = cluster(Operation.CLUSTER_ACTION);
 
+  /** Marks a request that every authenticated client may send, whatever the ACLs say. */
+  public static final RequiredPermission NONE =
+      new RequiredPermission(Operation.DESCRIBE, Resource.CLUSTER, "public information");
+
   /** Returns the error code for a caller that lacks this permission. */
   public ErrorCode authorizationError() {
     return switch (resource) {

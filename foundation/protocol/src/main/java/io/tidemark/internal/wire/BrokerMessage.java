@@ -7,6 +7,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupResponse;
+import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
 import java.util.List;
@@ -45,6 +46,9 @@ public sealed interface BrokerMessage {
    * @param partitions the partitions by number; empty when this broker does not know the topic
    * @param brokers addresses of the registered brokers, by ID
    * @param unfenced IDs of the brokers that are available
+   * @param metadataOffset how much of the metadata log this response reflects, by which a client
+   *     orders the responses of different brokers; {@link MetadataOffsets#NONE} if the broker is
+   *     not ready
    */
   @ControlMessage.Name("topic-described")
   record TopicDescribed(
@@ -55,7 +59,8 @@ public sealed interface BrokerMessage {
       List<PartitionState> partitions,
       Map<Integer, String> brokers,
       List<Integer> unfenced,
-      int controllerId)
+      int controllerId,
+      long metadataOffset)
       implements ControlMessage, DeadLetterSuppression {
 
     /** Explains an {@link #error} that a retry cannot remove, and says what to do. */
@@ -71,6 +76,12 @@ public sealed interface BrokerMessage {
     }
 
     public static TopicDescribed failed(ErrorCode error, @Nullable String topic) {
+      return failed(error, topic, MetadataOffsets.NONE);
+    }
+
+    /** Creates a rejection that follows from the metadata at this offset, such as from its ACLs. */
+    public static TopicDescribed failed(
+        ErrorCode error, @Nullable String topic, long metadataOffset) {
       return new TopicDescribed(
           error,
           topic,
@@ -79,7 +90,8 @@ public sealed interface BrokerMessage {
           /* partitions= */ List.of(),
           /* brokers= */ Map.of(),
           /* unfenced= */ List.of(),
-          /* controllerId= */ -1);
+          /* controllerId= */ -1,
+          metadataOffset);
     }
   }
 
@@ -102,11 +114,17 @@ public sealed interface BrokerMessage {
    * @param error BROKER_NOT_AVAILABLE when this broker has no metadata yet; other brokers may have
    *     it
    * @param topics topic IDs by name, at most {@link #MAX_TOPICS}; empty when there are no more
+   * @param metadataOffset as in {@link TopicDescribed}
    */
   @ControlMessage.Name("topics-listed")
-  record TopicsListed(ErrorCode error, Map<String, UUID> topics) implements ControlMessage {
+  record TopicsListed(ErrorCode error, Map<String, UUID> topics, long metadataOffset)
+      implements ControlMessage {
     /** Limits the size of the response, because a name can have 249 characters. */
     public static final int MAX_TOPICS = 1_000;
+
+    public static TopicsListed failed(ErrorCode error) {
+      return new TopicsListed(error, Map.of(), MetadataOffsets.NONE);
+    }
   }
 
   /** Requests the state of one of this broker's replicas. */

@@ -8,6 +8,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.QuorumMessage;
 import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
+import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import org.jspecify.annotations.Nullable;
@@ -165,8 +166,19 @@ public sealed interface ReplicaMessage {
       long requestId, ControllerRequest request, ActorRef<ControllerAnswered> replyTo)
       implements ReplicaMessage, ControlMessage {}
 
-  /** The response of a controller. */
+  /**
+   * The response of a controller.
+   *
+   * @param metadataOffset the end of the committed metadata log when the controller responded, so
+   *     metadata with this offset shows the request's effect. It is {@link MetadataOffsets#NONE} if
+   *     no controller has responded
+   */
   @ControlMessage.Name("controller-answered")
-  record ControllerAnswered(long requestId, ControllerResponse response)
-      implements ControlMessage, DeadLetterSuppression {}
+  record ControllerAnswered(long requestId, ControllerResponse response, long metadataOffset)
+      implements ControlMessage, DeadLetterSuppression {
+    /** Creates a response that says nothing about the metadata log, such as a local rejection. */
+    public ControllerAnswered(long requestId, ControllerResponse response) {
+      this(requestId, response, MetadataOffsets.NONE);
+    }
+  }
 }

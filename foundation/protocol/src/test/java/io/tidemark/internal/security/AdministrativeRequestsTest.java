@@ -89,6 +89,7 @@ class AdministrativeRequestsTest {
             // These only read.
             "DescribeTopicConfigs",
             "ConfirmForeignEpoch",
+            "ConfirmMetadataOffset",
             "DescribeQuorum",
             "ListAcls",
             "DescribeBackups",

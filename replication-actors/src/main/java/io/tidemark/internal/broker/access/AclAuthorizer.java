@@ -27,7 +27,7 @@ public final class AclAuthorizer implements Authorizer {
 
   @Override
   public boolean allows(Caller caller, RequiredPermission access) {
-    if (caller.kind() != Caller.Kind.CLIENT) {
+    if (caller.kind() != Caller.Kind.CLIENT || access.equals(RequiredPermission.NONE)) {
       return true;
     }
     if (access.operation() == Operation.CLUSTER_ACTION) {

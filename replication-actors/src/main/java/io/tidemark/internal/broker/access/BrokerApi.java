@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -97,8 +98,18 @@ public interface BrokerApi {
    *
    * @param callback receives exactly one response, within 30 s
    */
-  void sendToController(
-      Caller caller, ControllerRequest request, Consumer<ControllerResponse> callback);
+  default void sendToController(
+      Caller caller, ControllerRequest request, Consumer<ControllerResponse> callback) {
+    sendToControllerWithOffset(caller, request, (response, offset) -> callback.accept(response));
+  }
+
+  /**
+   * Sends a request like {@link #sendToController}. The callback also receives the offset that an
+   * {@link #image} must have reached to show the request's effect, or −1 if no controller has
+   * responded.
+   */
+  void sendToControllerWithOffset(
+      Caller caller, ControllerRequest request, ObjLongConsumer<ControllerResponse> callback);
 
   /**
    * Returns whether a caller has the given permission. Check this before you show a client parts of

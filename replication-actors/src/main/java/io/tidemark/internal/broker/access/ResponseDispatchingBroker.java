@@ -21,6 +21,7 @@ import java.time.Duration;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,9 +84,12 @@ public record ResponseDispatchingBroker(Consumer<Runnable> listenerThread, Broke
   }
 
   @Override
-  public void sendToController(
-      Caller caller, ControllerRequest request, Consumer<ControllerResponse> callback) {
-    broker.sendToController(caller, request, onListenerThread(callback));
+  public void sendToControllerWithOffset(
+      Caller caller, ControllerRequest request, ObjLongConsumer<ControllerResponse> callback) {
+    broker.sendToControllerWithOffset(
+        caller,
+        request,
+        (response, offset) -> listenerThread.accept(() -> callback.accept(response, offset)));
   }
 
   @Override

@@ -44,6 +44,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -213,14 +214,16 @@ public final class LocalBroker implements BrokerApi {
   }
 
   @Override
-  public void sendToController(
-      Caller caller, ControllerRequest request, Consumer<ControllerResponse> callback) {
-    gate.handleRequest(
+  public void sendToControllerWithOffset(
+      Caller caller, ControllerRequest request, ObjLongConsumer<ControllerResponse> callback) {
+    BrokerActor.LocalControllerRequest.submit(
+        gate,
         caller,
         request,
-        catchingExceptions(callback),
-        gatedCallback ->
-            broker.accept(new BrokerActor.LocalControllerRequest(request, gatedCallback)));
+        (response, offset) ->
+            LocalBroker.<ControllerResponse>catchingExceptions(it -> callback.accept(it, offset))
+                .accept(response),
+        broker::accept);
   }
 
   @Override
@@ -231,6 +234,9 @@ public final class LocalBroker implements BrokerApi {
   @Override
   public void describeTopic(
       Caller caller, @Nullable String topic, Consumer<TopicDescribed> callback) {
+    // Read the offset before the ACLs, so that a rejection does not claim newer metadata than it
+    // used.
+    long metadataOffset = image().nextOffset();
     // Tidemark's coordinator topics need no permission, because consumers find their group's
     // coordinator by looking up the partition leaders.
     if (topic != null && image().backups().isClosedForRestore()) {
@@ -241,7 +247,8 @@ public final class LocalBroker implements BrokerApi {
           replyTo -> new DescribeTopic(topic, replyTo),
           found -> callback.accept(found.orElseGet(() -> TopicDescribed.notReady(topic))));
     } else {
-      callback.accept(TopicDescribed.failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED, topic));
+      callback.accept(
+          TopicDescribed.failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED, topic, metadataOffset));
     }
   }
 

@@ -153,8 +153,9 @@ final class QuorumTransport implements ControllerPort.Network {
     controlStream.tell(member, reply);
   }
 
-  void sendControllerResponse(ReplicaMessage.ControllerAsk ask, ControllerResponse response) {
-    var envelope = new ReplicaMessage.ControllerAnswered(ask.requestId(), response);
+  void sendControllerResponse(
+      ReplicaMessage.ControllerAsk ask, ControllerResponse response, long metadataOffset) {
+    var envelope = new ReplicaMessage.ControllerAnswered(ask.requestId(), response, metadataOffset);
     if (renewsSession(ask.request())) {
       controlStream.tell(ask.replyTo(), envelope);
     } else {

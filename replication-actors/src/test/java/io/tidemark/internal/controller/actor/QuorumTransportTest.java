@@ -230,7 +230,8 @@ class QuorumTransportTest {
       arrived.expectMessageClass(ReplicaMessage.VoteReply.class);
       transport.senderTo(address).accept(heartbeat);
       arrived.expectMessageClass(ReplicaMessage.ControllerAsk.class);
-      transport.sendControllerResponse(heartbeat, new ControllerResponse.Done(ErrorCode.NONE));
+      transport.sendControllerResponse(
+          heartbeat, new ControllerResponse.Done(ErrorCode.NONE), /* metadataOffset= */ 1);
       arrived.expectMessageClass(ReplicaMessage.ControllerAnswered.class);
     } finally {
       end.release();

@@ -198,6 +198,18 @@ class ControllerReplicaCoreTest {
   }
 
   @Test
+  void the_metadata_offset_is_confirmed_only_while_the_voters_confirm_the_leadership() {
+    requestLeaseAsLeaderOfThreeVoters();
+    List<ControllerResponse> responses = new ArrayList<>();
+
+    core.handleRequest(new ControllerRequest.ConfirmMetadataOffset(), responses::add);
+    assertEquals(List.of(), responses, "a controller that was replaced has too low an offset");
+
+    core.handleQuorumInput(new QuorumInput.ResignRequested());
+    assertEquals(ErrorCode.NOT_CONTROLLER, responses.get(0).error());
+  }
+
+  @Test
   void a_lease_is_refused_if_the_controller_resigns_before_the_voters_have_confirmed_it() {
     List<ControllerResponse> responses = requestLeaseAsLeaderOfThreeVoters();
 

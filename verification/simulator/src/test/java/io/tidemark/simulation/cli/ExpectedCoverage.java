@@ -5,6 +5,7 @@ import io.tidemark.simulation.ArchiveChecker;
 import io.tidemark.simulation.BackupChecker;
 import io.tidemark.simulation.NodeLifecycleFaults;
 import io.tidemark.simulation.PermanentFault;
+import io.tidemark.simulation.RecreatedTopicWorkload;
 import io.tidemark.simulation.RollingUpgradeWorkload;
 import io.tidemark.simulation.SecondCluster;
 import io.tidemark.simulation.plan.PlannedFault;
@@ -105,6 +106,7 @@ final class ExpectedCoverage {
       case HOSTILE -> hostile();
       case REASSIGNMENTS ->
           List.of("hanging-move-abandoned", "fault-shrink-to-dead-replica", "replica-removed");
+      case RECREATED_TOPICS -> RecreatedTopicWorkload.COVERAGE;
       case JOURNAL -> List.of(JOURNAL.split(" "));
       case RELEASES -> List.of("release-deployed", "release-rolled-back", "machine-unreadable");
       case MACHINES -> List.of(MACHINES.split(" "));

@@ -34,6 +34,12 @@ public enum ClusterInvariant {
    */
   CONSUMERS_SEE_COMMITTED_LOG,
 
+  /**
+   * A client never returns to a topic that it has seen replaced, and sees the changes that it has
+   * made itself.
+   */
+  CLIENT_METADATA_NEVER_GOES_BACK,
+
   /** Each leader epoch has at most one leader, and no kind of epoch decreases. */
   ONE_LEADER_PER_EPOCH,
 

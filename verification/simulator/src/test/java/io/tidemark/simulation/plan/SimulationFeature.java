@@ -8,6 +8,8 @@ package io.tidemark.simulation.plan;
 public enum SimulationFeature {
   /** Producers and readers of plain topics. */
   RECORDS,
+  /** A topic is deleted and created again under its clients: {@code RecreatedTopicWorkload}. */
+  RECREATED_TOPIC,
   /** Members of a group that copy records in transactions. */
   TRANSACTIONS,
   /** Callers of replicated state machines. */

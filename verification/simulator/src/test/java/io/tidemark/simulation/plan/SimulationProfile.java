@@ -57,6 +57,12 @@ public enum SimulationProfile {
       SimulationFeature.ODD,
       SimulationFeature.REASSIGNMENTS,
       SimulationFeature.RECORDS),
+  RECREATED_TOPICS(
+      /* seedsInCi= */ 50,
+      /* steps= */ 4_000,
+      /* faults= */ 5,
+      Rates.USUAL,
+      SimulationFeature.RECREATED_TOPIC),
   UNCLEAN(
       /* seedsInCi= */ 50,
       /* steps= */ 2_000,

@@ -51,11 +51,15 @@ public record WorkloadAndFaultMix(
    * pair of features is still frequent.
    */
   static WorkloadAndFaultMix draw(SeededRandom random) {
-    if (random.happens(0.09)) {
+    if (random.happens(0.12)) {
       // These profiles' checks assume conditions that other features would break.
       return random
           .oneOf(
-              List.of(SimulationProfile.LINKS, SimulationProfile.DISKS, SimulationProfile.LEASES))
+              List.of(
+                  SimulationProfile.LINKS,
+                  SimulationProfile.DISKS,
+                  SimulationProfile.LEASES,
+                  SimulationProfile.RECREATED_TOPICS))
           .mix(random);
     }
     Set<SimulationFeature> traits = EnumSet.of(random.oneOf(CLIENTS));

@@ -213,7 +213,7 @@ public final class ClusterRequests {
       UnregisterBrokerRequest request, Caller caller) {
     int id = request.data().brokerId();
     return controller
-        .forward(caller, new UnregisterBroker(id), image -> !image.brokers().containsKey(id))
+        .forward(caller, new UnregisterBroker(id))
         .thenApply(
             error ->
                 new UnregisterBrokerResponse(

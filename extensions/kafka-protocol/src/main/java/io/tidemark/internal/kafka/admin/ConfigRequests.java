@@ -163,7 +163,7 @@ public final class ConfigRequests {
               Errors.INVALID_REQUEST, "a broker's setting can only be set to a value, or deleted");
         }
       }
-      return controller.alterSettings(
+      return controller.forward(
           caller,
           new AlterSettings(
               brokerSettingsOwner(resource.resourceName()), newValues, keysToReset, validateOnly));
@@ -237,7 +237,7 @@ public final class ConfigRequests {
           .filter(it -> it.value() != null)
           .forEach(it -> newValues.put(it.name(), it.value()));
       List<String> existingKeys = List.copyOf(broker.image().settings().of(owner).keySet());
-      return controller.alterSettings(
+      return controller.forward(
           caller, new AlterSettings(owner, newValues, existingKeys, validateOnly));
     }
     try {
@@ -267,12 +267,7 @@ public final class ConfigRequests {
       }
       return ControllerGateway.rejection(Errors.INVALID_REQUEST, NOT_CHANGEABLE);
     }
-    return controller.forward(
-        caller,
-        change,
-        image ->
-            ControllerGateway.reflectsChange(
-                overridesOf(change.topic(), image), change.set(), change.reset()));
+    return controller.forward(caller, change);
   }
 
   private static SettingsOwner brokerSettingsOwner(String resourceName) {

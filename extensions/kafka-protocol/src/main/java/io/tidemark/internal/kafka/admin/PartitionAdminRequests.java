@@ -196,7 +196,7 @@ public final class PartitionAdminRequests {
     if (hasDesiredLeader(election, broker.image())) {
       return ControllerGateway.rejection(Errors.ELECTION_NOT_NEEDED, null);
     }
-    return controller.forward(caller, election, image -> hasDesiredLeader(election, image));
+    return controller.forward(caller, election);
   }
 
   /**

@@ -172,7 +172,7 @@ public record QuotaRequests(BrokerApi broker, KafkaSettings settings) {
         new SettingsOwner(
             SettingsOwner.Kind.QUOTA, Objects.requireNonNullElse(entity.entityName(), ""));
     return new ControllerGateway(broker)
-        .alterSettings(
+        .forward(
             caller,
             new ControllerRequest.AlterSettings(owner, newValues, keysToReset, validateOnly));
   }

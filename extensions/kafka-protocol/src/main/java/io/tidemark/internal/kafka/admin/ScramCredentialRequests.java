@@ -212,7 +212,7 @@ public record ScramCredentialRequests(BrokerApi broker, KafkaSettings settings) 
     }
     var owner = new SettingsOwner(SettingsOwner.Kind.SCRAM, user);
     return new ControllerGateway(broker)
-        .alterSettings(
+        .forward(
             caller,
             new ControllerRequest.AlterSettings(owner, change.upserts, change.deletions, false));
   }

@@ -7,7 +7,6 @@ import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.NewTopicDefaults;
 import io.tidemark.internal.kafka.common.SequentialRequests;
 import io.tidemark.internal.kafka.common.TopicResolver;
-import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -23,7 +22,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Predicate;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigException;
 import org.apache.kafka.common.message.CreatePartitionsRequestData.CreatePartitionsAssignment;
@@ -119,8 +117,7 @@ public final class TopicRequests {
             validateOnly,
             topic.replicationFactor() == UNSPECIFIED && assignment.isEmpty()
                 ? defaults.replicationFactor()
-                : 0),
-        image -> image.topicsById().containsKey(id));
+                : 0));
   }
 
   private static Map<String, String> configsOf(CreatableTopic topic) {
@@ -234,10 +231,7 @@ public final class TopicRequests {
     if (topic == null) {
       return ControllerGateway.rejection(TopicResolver.unknownPartitionError(name), null);
     }
-    return controller.forward(
-        caller,
-        new DeleteTopic(topic.name(), topic.id()),
-        image -> !image.topicsById().containsKey(topic.id()));
+    return controller.forward(caller, new DeleteTopic(topic.name(), topic.id()));
   }
 
   public CompletableFuture<AbstractResponse> handleCreatePartitions(
@@ -265,16 +259,13 @@ public final class TopicRequests {
         topic.assignments() == null
             ? List.of()
             : topic.assignments().stream().map(CreatePartitionsAssignment::brokerIds).toList();
-    Predicate<MetadataImage> hasRequestedCount =
-        image -> image.partitionsOf(topic.name()).size() >= topic.count();
+
     // The controller treats a request for the current partition count as a successful retry, but
     // Kafka's clients expect an error.
-    boolean hadRequestedCount = hasRequestedCount.test(broker.image());
+    boolean hadRequestedCount = broker.image().partitionsOf(topic.name()).size() >= topic.count();
     return controller
         .forward(
-            caller,
-            new CreatePartitions(topic.name(), topic.count(), assignment, validateOnly),
-            hasRequestedCount)
+            caller, new CreatePartitions(topic.name(), topic.count(), assignment, validateOnly))
         .thenApply(
             error -> {
               if (error.isSuccess() && hadRequestedCount) {

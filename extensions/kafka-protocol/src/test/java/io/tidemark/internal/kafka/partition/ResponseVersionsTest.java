@@ -37,6 +37,7 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
+import java.util.function.ObjLongConsumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.FetchRequestData;
@@ -145,9 +146,9 @@ class ResponseVersionsTest {
     }
 
     @Override
-    public void sendToController(
-        Caller caller, ControllerRequest request, Consumer<ControllerResponse> respond) {
-      respond.accept(new ControllerResponse.Failed(ErrorCode.NOT_CONTROLLER, "another one is"));
+    public void sendToControllerWithOffset(
+        Caller caller, ControllerRequest request, ObjLongConsumer<ControllerResponse> respond) {
+      respond.accept(new ControllerResponse.Failed(ErrorCode.NOT_CONTROLLER, "another one is"), -1);
     }
 
     @Override

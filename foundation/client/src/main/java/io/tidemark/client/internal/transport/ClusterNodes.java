@@ -7,6 +7,7 @@ import akka.actor.typed.ActorSystem;
 import io.tidemark.client.internal.NodeOwnedClient;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.FailureCauses;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmMetadataOffset;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.BrokerMessage.DescribeTopic;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
@@ -20,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -33,6 +35,9 @@ import org.jspecify.annotations.Nullable;
  * Requests that any broker can serve, such as topic lookups, rotate through the bootstrap addresses
  * and avoid a broker for ten seconds after it has failed to respond. Other requests go to the
  * address that the caller gives.
+ *
+ * <p>A response with older metadata than the client has already seen counts as no response, so
+ * callers never receive it ({@link OrderedMetadata}).
  */
 public final class ClusterNodes {
 
@@ -45,6 +50,12 @@ public final class ClusterNodes {
   private static final long SLOW_RESPONSE_NANOS = SECONDS.toNanos(2);
 
   private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
+
+  /** A healthy broker learns of a change within milliseconds, so a lookup soon tries again. */
+  private static final Executor AFTER_OUTDATED_RESPONSE =
+      CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS, Runnable::run);
+
+  private static final int MAX_OUTDATED_RETRIES = 3;
 
   private static final String NOT_READY_MESSAGE =
       "the broker at %s has found no controller since it started; check that most controller quorum voters run";
@@ -62,7 +73,7 @@ public final class ClusterNodes {
    */
   private final Map<String, Long> unresponsiveSince = new ConcurrentHashMap<>();
 
-  private final LastSeenLeaderEpochs epochs = new LastSeenLeaderEpochs();
+  private final OrderedMetadata metadata = new OrderedMetadata(this::confirmMetadataOffset);
   private final SharedTopicLookups sharedLookups = new SharedTopicLookups();
   private final TopicLookupThrottle lookupThrottle;
   private volatile boolean isClosed;
@@ -100,7 +111,9 @@ public final class ClusterNodes {
     this.bootstrap = List.copyOf(bootstrap);
     this.lookupThrottle =
         new TopicLookupThrottle(
-            topic -> lookUp(topic, this.bootstrap.size(), new CompletableFuture<>()),
+            topic ->
+                lookUp(
+                    topic, this.bootstrap.size(), MAX_OUTDATED_RETRIES, new CompletableFuture<>()),
             nanos -> CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run));
   }
 
@@ -125,11 +138,16 @@ public final class ClusterNodes {
 
   /**
    * Adds to the reason for a timeout what the client's own node waits for, if that node is not
-   * ready. The node logs this too, but a new application often has no logging backend yet.
+   * ready. The node logs this too, but a new application often has no logging backend yet. It also
+   * says if the brokers respond, but with outdated metadata.
    */
   public String explain(ErrorCode error, String reason) {
     if (!error.isRetriable()) {
       return reason;
+    }
+    if (metadata.isWaitingForBrokers()) {
+      return reason
+          + " (the last broker that answered has older metadata than this client has already seen; check that the brokers can reach the controller quorum)";
     }
     return localWaitReason
         .get()
@@ -158,14 +176,18 @@ public final class ClusterNodes {
    *     for newer metadata
    */
   public void tellReplica(@Nullable String address, ReplicaMessage.Ask ask) {
-    if (address != null) {
-      transport.tellReplica(address, ask);
+    if (address == null) {
+      reject(ask, ErrorCode.NOT_LEADER_OR_FOLLOWER, "the broker's address is unknown");
+    } else if (metadata.isDeleted(ask.request().partition().topicId())) {
+      reject(ask, ErrorCode.NOT_LEADER_OR_FOLLOWER, "this client has deleted the topic");
     } else {
-      var rejection =
-          ask.request()
-              .errorResponse(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the broker's address is unknown");
-      ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), rejection));
+      transport.tellReplica(address, ask);
     }
+  }
+
+  private static void reject(ReplicaMessage.Ask ask, ErrorCode error, String reason) {
+    var rejection = ask.request().errorResponse(error, reason);
+    ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), rejection));
   }
 
   /**
@@ -173,7 +195,9 @@ public final class ClusterNodes {
    * response to {@code replyTo}. Nothing is sent if all brokers fail.
    */
   public void describe(String topic, ActorRef<TopicDescribed> replyTo) {
-    lookupThrottle.request(topic, System.nanoTime()).thenAccept(replyTo::tell);
+    lookupThrottle
+        .request(topic, System.nanoTime())
+        .thenAccept(it -> metadata.deliver(it, replyTo));
   }
 
   /**
@@ -184,15 +208,18 @@ public final class ClusterNodes {
     sharedLookups
         .getOrStart(
             topic, System.nanoTime(), () -> lookupThrottle.request(topic, System.nanoTime()))
-        .thenAccept(replyTo::tell);
+        .thenAccept(it -> metadata.deliver(it, replyTo));
   }
 
   /**
    * Requests a topic's metadata from the next broker, and tries a further broker if the response is
-   * late or the request fails. The first response completes {@code result}.
+   * late or outdated, or the request fails. The first usable response completes {@code result}.
    */
   private CompletionStage<TopicDescribed> lookUp(
-      String topic, int remainingAttempts, CompletableFuture<TopicDescribed> result) {
+      String topic,
+      int remainingAttempts,
+      int outdatedRetries,
+      CompletableFuture<TopicDescribed> result) {
     if (remainingAttempts > 0 && !result.isDone()) {
       var response =
           askAny(TopicDescribed.class, it -> new DescribeTopic(topic, it), METADATA_TIMEOUT);
@@ -201,9 +228,27 @@ public final class ClusterNodes {
           .toCompletableFuture()
           .copy()
           .orTimeout(SLOW_RESPONSE_NANOS, TimeUnit.NANOSECONDS)
-          .exceptionallyCompose(failure -> lookUp(topic, remainingAttempts - 1, result));
+          .exceptionally(
+              failure -> {
+                if (outdatedRetries > 0
+                    && FailureCauses.unwrap(failure) instanceof NoResponseException it
+                    && it.isOutdated()) {
+                  AFTER_OUTDATED_RESPONSE.execute(
+                      () -> lookUp(topic, remainingAttempts, outdatedRetries - 1, result));
+                } else {
+                  lookUp(topic, remainingAttempts - 1, outdatedRetries, result);
+                }
+                return null;
+              });
     }
     return result;
+  }
+
+  private CompletionStage<ControllerAnswered> confirmMetadataOffset() {
+    return askAny(
+        ControllerAnswered.class,
+        replyTo -> new BrokerMessage.AskController(0, new ConfirmMetadataOffset(), replyTo),
+        METADATA_TIMEOUT);
   }
 
   /**
@@ -217,8 +262,8 @@ public final class ClusterNodes {
 
   /**
    * Sends a request to one broker, without retries, and returns the response. The stage fails with
-   * {@link NoResponseException} if the request times out, the broker is not ready, or the cluster
-   * is being restored.
+   * {@link NoResponseException} if the request times out, the broker is not ready or has outdated
+   * metadata, or the cluster is being restored.
    */
   public <T> CompletionStage<T> ask(
       String address,
@@ -256,6 +301,9 @@ public final class ClusterNodes {
                 return CompletableFuture.<T>failedFuture(
                     new NoResponseException(
                         ErrorCode.BROKER_NOT_AVAILABLE, NOT_READY_MESSAGE.formatted(address)));
+              }
+              if (!metadata.accept(response)) {
+                return CompletableFuture.<T>failedFuture(NoResponseException.outdated(address));
               }
               return failure == null
                   ? CompletableFuture.completedFuture(responseType.cast(response))
@@ -319,8 +367,8 @@ public final class ClusterNodes {
     return bootstrap;
   }
 
-  public LastSeenLeaderEpochs lastSeenEpochs() {
-    return epochs;
+  public OrderedMetadata metadata() {
+    return metadata;
   }
 
   /**

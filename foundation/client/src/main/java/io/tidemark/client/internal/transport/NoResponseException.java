@@ -8,6 +8,8 @@ import io.tidemark.common.TidemarkException;
  * or the client's actor system has terminated. The request may or may not have taken effect.
  */
 public final class NoResponseException extends TidemarkException {
+  private final boolean isOutdated;
+
   /**
    * Creates an exception whose error code says why there was no usable response.
    *
@@ -15,7 +17,24 @@ public final class NoResponseException extends TidemarkException {
    *     cannot serve requests yet, or CLIENT_CLOSED when the actor system has terminated
    */
   NoResponseException(ErrorCode error, String message) {
+    this(error, message, /* isOutdated= */ false);
+  }
+
+  private NoResponseException(ErrorCode error, String message, boolean isOutdated) {
     super(error, message);
+    this.isOutdated = isOutdated;
+  }
+
+  /** Creates the failure for a response whose metadata is older than what the client has seen. */
+  static NoResponseException outdated(String address) {
+    return new NoResponseException(
+        ErrorCode.BROKER_NOT_AVAILABLE,
+        "the broker at %s is behind".formatted(address),
+        /* isOutdated= */ true);
+  }
+
+  boolean isOutdated() {
+    return isOutdated;
   }
 
   /**

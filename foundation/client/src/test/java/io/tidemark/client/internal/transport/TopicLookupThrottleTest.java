@@ -42,7 +42,8 @@ class TopicLookupThrottleTest {
             partitions,
             /* brokers= */ Map.of(),
             /* unfenced= */ List.of(),
-            /* controllerId= */ 1));
+            /* controllerId= */ 1,
+            /* metadataOffset= */ 1));
   }
 
   /** As producers do whose records wait. */

@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(
       value = ControllerRequest.ConfirmForeignEpoch.class,
       name = "confirm-foreign-epoch"),
+  @JsonSubTypes.Type(
+      value = ControllerRequest.ConfirmMetadataOffset.class,
+      name = "confirm-metadata-offset"),
   @JsonSubTypes.Type(value = ControllerRequest.RevokeLease.class, name = "revoke-lease"),
   @JsonSubTypes.Type(value = ControllerRequest.ClaimRecognition.class, name = "claim-recognition"),
   @JsonSubTypes.Type(value = ControllerRequest.AddClusterMember.class, name = "add-cluster-member"),
@@ -494,6 +497,18 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.topic(Operation.READ, topic);
+    }
+  }
+
+  /**
+   * Asks where the committed metadata log ends. The controller responds only after the voters have
+   * confirmed that it still leads, so the offset in the response's envelope covers everything that
+   * was committed before the request.
+   */
+  record ConfirmMetadataOffset() implements ControllerRequest {
+    @Override
+    public RequiredPermission requiredPermission() {
+      return RequiredPermission.NONE;
     }
   }
 

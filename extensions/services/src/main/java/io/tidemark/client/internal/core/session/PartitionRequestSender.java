@@ -103,16 +103,13 @@ final class PartitionRequestSender {
   }
 
   /**
-   * Applies the partition's metadata unless it is outdated, and resends the requests in flight if
-   * there is a new leader.
+   * Applies the partition's metadata, and resends the requests in flight if there is a new leader.
    */
   void handleMetadata(PartitionState newState, int batchBytes) {
     maxBatchBytes = batchBytes;
     missingTopicReason = null;
     PartitionState oldState = state;
-    if (oldState != null && newState.partitionEpoch() < oldState.partitionEpoch()) {
-      return;
-    }
+
     state = newState;
     if (oldState != null && newState.leaderEpoch() != oldState.leaderEpoch() && hasLeader()) {
       inFlightRequests.forEach(it -> sendAttempt(it, leader()));

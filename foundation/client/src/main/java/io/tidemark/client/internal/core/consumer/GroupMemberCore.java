@@ -167,15 +167,15 @@ public final class GroupMemberCore {
   }
 
   /**
-   * Handles the result of a coordinator lookup. If the leader epoch is newer than the known one,
-   * the outstanding requests are sent again to that coordinator.
+   * Handles the result of a coordinator lookup. If the leader epoch has changed, the outstanding
+   * requests are sent again to that coordinator.
    *
    * @param broker the leader of the group's partition in the internal topic, or −1 if it has none
    * @param leaderEpoch that partition's leader epoch
    */
   public List<GroupMemberEffect> handleCoordinatorFound(int broker, int leaderEpoch, long now) {
     List<GroupMemberEffect> effects = new ArrayList<>();
-    if (leaderEpoch > coordinatorEpoch) {
+    if (leaderEpoch != coordinatorEpoch) {
       coordinatorId = broker;
       coordinatorEpoch = leaderEpoch;
       heartbeat.complete(now);

@@ -98,11 +98,8 @@ public final class ReaderCore {
    */
   private boolean isTopicRecreated;
 
-  /**
-   * The newest leader epoch that is known to exist. No request is sent while the metadata has an
-   * older epoch.
-   */
-  private int minLeaderEpoch = -1;
+  /** Whether the client has seen newer metadata than this reader, which may name another leader. */
+  private boolean isMetadataOutdated;
 
   /** When brokers first reported that the partition does not exist; −1 while it exists. */
   private long missingSince = -1;
@@ -155,35 +152,19 @@ public final class ReaderCore {
   }
 
   /**
-   * Records that this leader epoch has appeared in metadata, here or at another reader. Leaders of
-   * older epochs are then ignored.
+   * Records that the client has newer metadata than this reader. The reader's leader may then be
+   * deposed, so it is trusted about offsets only after another lookup. Fetches need not wait for
+   * that, because even a deposed leader serves only committed records.
    */
-  public void raiseMinLeaderEpoch(int leaderEpoch) {
-    minLeaderEpoch = Math.max(minLeaderEpoch, leaderEpoch);
-    if (isLeaderEpochStale()) {
-      retryState.complete(retryState.nextSendAt());
+  public void markMetadataOutdated() {
+    if (!isMetadataOutdated) {
+      isMetadataOutdated = true;
+      nextMetadataRequestAt = 0;
     }
   }
 
   public void setIsolation(IsolationLevel level) {
     isolation = level;
-  }
-
-  /**
-   * Cancels the current request if the topic ID has changed, which means that the topic was created
-   * again. Call this method before reporting the topic's leader epochs, because they start over in
-   * a new topic.
-   */
-  public void resetIfTopicRecreated(UUID newTopicId) {
-    if (topicId != null && !topicId.equals(newTopicId)) {
-      cancelRead();
-      minLeaderEpoch = -1;
-      isTopicRecreated = true;
-    }
-  }
-
-  public int minLeaderEpoch() {
-    return minLeaderEpoch;
   }
 
   /**
@@ -280,16 +261,16 @@ public final class ReaderCore {
     throw new IllegalStateException("unknown request " + pendingRead);
   }
 
-  private boolean isLeaderEpochStale() {
-    return state != null && state.leaderEpoch() < minLeaderEpoch;
-  }
-
   /**
    * Returns the leader epoch of the record before the fetch offset, or −1 if it is unknown or no
    * fetch is pending.
    */
   private int positionEpoch() {
     return pendingRead instanceof PendingRead.Fetch pendingFetch ? pendingFetch.lastEpoch() : -1;
+  }
+
+  private boolean awaitsNewerMetadata() {
+    return isMetadataOutdated && !(pendingRead instanceof PendingRead.Fetch);
   }
 
   /** Returns whether the caller's position has a newer epoch than the known leader. */
@@ -302,7 +283,7 @@ public final class ReaderCore {
    * first.
    */
   private int selectBroker(long now) {
-    if (state == null || isLeaderEpochStale() || isPositionAhead()) {
+    if (state == null || isPositionAhead() || awaitsNewerMetadata()) {
       return -1;
     }
     if (usesFixedBroker()) {
@@ -345,8 +326,9 @@ public final class ReaderCore {
   }
 
   /**
-   * Applies a broker's metadata for the partition unless it is outdated, and sends the pending
-   * request if it was waiting for metadata or the leader has changed.
+   * Applies the partition's metadata, which the client has put in order, and sends the pending
+   * request if it was waiting for metadata or the leader has changed. If the topic was created
+   * again, the request is cancelled instead, and the caller must repeat it.
    *
    * @param newTopicId the topic's ID, or null if the broker does not know the topic
    * @param newState null if the broker does not know the topic or the partition
@@ -355,6 +337,7 @@ public final class ReaderCore {
       @Nullable UUID newTopicId, @Nullable PartitionState newState, long now) {
     List<ReaderEffect> effects = new ArrayList<>();
     hasReceivedMetadata = true;
+    isMetadataOutdated = false;
     hasMetadataSinceRequestStart = true;
     if (newTopicId == null || newState == null) {
       if (missingSince < 0) {
@@ -363,19 +346,21 @@ public final class ReaderCore {
       return effects;
     }
     missingSince = -1;
+    if (topicId != null && !topicId.equals(newTopicId)) {
+      cancelRead();
+      isTopicRecreated = true;
+    }
     boolean hasLeaderChanged =
         state == null
-            || state.leaderEpoch() < newState.leaderEpoch()
+            || state.leaderEpoch() != newState.leaderEpoch()
             || !newTopicId.equals(topicId);
     topicId = newTopicId;
     if (hasLeaderChanged) {
       preferredReplica = -1;
       retryState.complete(now);
     }
-    if (hasLeaderChanged || requireState().partitionEpoch() < newState.partitionEpoch()) {
-      state = newState;
-    }
-    if (preferredReplica >= 0 && !requireState().isr().contains(preferredReplica)) {
+    state = newState;
+    if (preferredReplica >= 0 && !newState.isr().contains(preferredReplica)) {
       // The replica still responds, but may receive no more records.
       if (wasSentToPreferredReplica()) {
         retryState.complete(now);
@@ -458,10 +443,7 @@ public final class ReaderCore {
           effects.add(new ReaderEffect.Deliver(response, targetBroker));
         }
       }
-      case OFFSET_OUT_OF_RANGE -> {
-        completeRequest();
-        effects.add(new ReaderEffect.OutOfRange(pendingFetch.offset()));
-      }
+      case OFFSET_OUT_OF_RANGE -> handleOutOfRange(pendingFetch.offset(), now, effects);
       case KAFKA_STORAGE_ERROR -> {
         if (fixedBrokerId < 0) {
           selectFallbackReplica(now);
@@ -520,13 +502,20 @@ public final class ReaderCore {
         }
         effects.add(new ReaderEffect.DeliverOffset(response.logStartOffset()));
       }
-      case OFFSET_OUT_OF_RANGE -> {
-        completeRequest();
-        effects.add(new ReaderEffect.OutOfRange(deletion.offset()));
-      }
+      case OFFSET_OUT_OF_RANGE -> handleOutOfRange(deletion.offset(), now, effects);
       default -> retryOrFail(response.error(), now, effects);
     }
     return effects;
+  }
+
+  private void handleOutOfRange(long offset, long now, List<ReaderEffect> effects) {
+    if (isMetadataOutdated) {
+      // The response may come from a deposed leader, whose log ends too early.
+      scheduleRetry(ErrorCode.OFFSET_OUT_OF_RANGE, now, effects);
+    } else {
+      completeRequest();
+      effects.add(new ReaderEffect.OutOfRange(offset));
+    }
   }
 
   private void retryOrFail(ErrorCode error, long now, List<ReaderEffect> effects) {
@@ -579,7 +568,7 @@ public final class ReaderCore {
    * timeout errors.
    */
   public ReaderEffect.ReadError lastFailure() {
-    if (!hasReceivedMetadata) {
+    if (!hasReceivedMetadata || awaitsNewerMetadata()) {
       return new ReaderEffect.ReadError(
           ErrorCode.REQUEST_TIMED_OUT,
           "no broker answers; check the brokers' addresses and that they run");
@@ -589,12 +578,12 @@ public final class ReaderCore {
           ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
           "this topic or partition does not exist; create it, or check the name");
     }
-    if (isLeaderEpochStale() || isPositionAhead()) {
+    if (isPositionAhead()) {
       return new ReaderEffect.ReadError(
           ErrorCode.UNKNOWN_LEADER_EPOCH,
           ("records of leader epoch %s were read before, but the brokers that answer only know epoch %s;"
                   + " check that all brokers run and can be reached")
-              .formatted(Math.max(minLeaderEpoch, positionEpoch()), state.leaderEpoch()));
+              .formatted(positionEpoch(), state.leaderEpoch()));
     }
     if (usesFixedBroker() && !state.replicas().contains(fixedBrokerId)) {
       return new ReaderEffect.ReadError(

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Tells a transactional producer which broker is its transaction coordinator, and which broker
  * coordinates a consumer group whose offsets the producer commits. As in Kafka, a coordinator is
  * the leader of a partition of the internal topic for transactions or for consumer groups. This
- * class caches those leaders, and ignores metadata with an older leader epoch.
+ * class caches those leaders.
  */
 final class CoordinatorCache {
   record Leader(PartitionId partition, int broker, int epoch) {}
@@ -32,19 +32,12 @@ final class CoordinatorCache {
   }
 
   void update(String topic, UUID topicId, List<PartitionState> partitions) {
-    for (int i = 0; i < partitions.size(); i++) {
-      Leader leader =
-          new Leader(
-              new PartitionId(topicId, i),
-              partitions.get(i).leader(),
-              partitions.get(i).leaderEpoch());
-      List<Leader> leaders = leadersByTopic.computeIfAbsent(topic, name -> new ArrayList<>());
-      if (i == leaders.size()) {
-        leaders.add(leader);
-      } else if (leader.epoch() >= leaders.get(i).epoch()) {
-        leaders.set(i, leader);
-      }
+    List<Leader> leaders = new ArrayList<>();
+    for (PartitionState state : partitions) {
+      PartitionId partition = new PartitionId(topicId, leaders.size());
+      leaders.add(new Leader(partition, state.leader(), state.leaderEpoch()));
     }
+    leadersByTopic.put(topic, leaders);
   }
 
   /**
@@ -52,7 +45,7 @@ final class CoordinatorCache {
    */
   @Nullable Leader coordinatorFor(Request<?> request) {
     List<Leader> leaders = leadersByTopic.get(topicOf(request));
-    if (leaders == null) {
+    if (leaders == null || leaders.isEmpty()) {
       return null;
     }
     Leader leader =

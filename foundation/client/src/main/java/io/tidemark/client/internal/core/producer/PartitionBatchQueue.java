@@ -200,7 +200,7 @@ final class PartitionBatchQueue {
    * immediately.
    */
   void updateLeader(int leader, int epoch, long now) {
-    if (epoch < leaderEpoch || (epoch == leaderEpoch && leader == leaderId)) {
+    if (epoch == leaderEpoch && leader == leaderId) {
       return;
     }
     leaderId = leader;

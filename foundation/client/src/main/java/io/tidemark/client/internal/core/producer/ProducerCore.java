@@ -249,8 +249,8 @@ public final class ProducerCore {
   }
 
   /**
-   * Updates the partitions and their leaders from a broker's metadata, and sends the records that
-   * were waiting for it.
+   * Updates the partitions and their leaders from metadata that the client has put in order, and
+   * sends the records that were waiting for it.
    *
    * @param newTopicId null when the broker does not know the topic
    */
@@ -263,7 +263,7 @@ public final class ProducerCore {
     if (topicId != null && !topicId.equals(newTopicId)) {
       queues.forEach(PartitionBatchQueue::handleTopicRecreated);
     }
-    partitionCount = Math.max(newTopicId.equals(topicId) ? partitionCount : 0, partitions.size());
+    partitionCount = partitions.size();
     topicId = newTopicId;
     maxBatchBytes = newMaxBatchBytes;
     while (queues.size() < partitions.size()) {

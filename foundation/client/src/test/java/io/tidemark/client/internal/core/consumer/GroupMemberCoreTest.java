@@ -276,8 +276,6 @@ class GroupMemberCoreTest {
     collect(member.handleCoordinatorFound(3, 4, now));
 
     assertEquals(3, lastSent(CommitOffsets.class).broker());
-    collect(member.handleCoordinatorFound(1, 3, now));
-    assertEquals(3, lastSent(CommitOffsets.class).broker(), "old news");
   }
 
   @Test

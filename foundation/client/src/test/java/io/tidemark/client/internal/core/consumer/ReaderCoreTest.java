@@ -348,30 +348,31 @@ class ReaderCoreTest {
   }
 
   @Test
-  void a_reader_does_not_look_up_offsets_at_a_leader_older_than_the_last_read_epoch() {
-    for (Position position : Position.values()) {
-      ReaderCore other = readerOfLeader();
-      other.raiseMinLeaderEpoch(4);
-      other.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
+  void an_offset_lookup_waits_for_another_lookup_of_the_leader_if_the_client_has_newer_metadata() {
+    reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
+    reader.markMetadataOutdated();
 
-      assertEquals(
-          List.of(new ReaderEffect.RequestMetadata(false)),
-          other.listOffset(position, 5, 300 * MS));
-    }
+    assertThat(reader.listOffset(Position.LATEST, -1, 1))
+        .containsExactly(new ReaderEffect.RequestMetadata(false));
+    assertEquals(
+        2,
+        fetchIn(reader.handleMetadata(TOPIC, ledBy(/* leader= */ 2, /* epoch= */ 4), 2)).broker());
   }
 
   @Test
-  void a_response_from_the_old_leader_is_ignored_once_a_newer_leader_epoch_is_known() {
-    reader.read(/* offset= */ 20, UNKNOWN_EPOCH, MAX_BYTES, /* now= */ 0);
-    long id = fetchIn(reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 1)).requestId();
-
-    reader.raiseMinLeaderEpoch(4);
-
+  void out_of_range_counts_only_after_another_lookup_if_the_client_has_newer_metadata() {
+    reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
+    reader.markMetadataOutdated();
+    long id = fetchIn(reader.read(/* offset= */ 20, UNKNOWN_EPOCH, MAX_BYTES, 1)).requestId();
     FetchResponse gone = FetchResponse.failed(ErrorCode.OFFSET_OUT_OF_RANGE, 1, 3);
-    assertTrue(reader.handleResponse(id, gone, 2).isEmpty());
-    assertEquals(
-        2,
-        fetchIn(reader.handleMetadata(TOPIC, ledBy(/* leader= */ 2, /* epoch= */ 4), 3)).broker());
+
+    assertThat(reader.handleResponse(id, gone, 2))
+        .hasOnlyElementsOfType(ReaderEffect.RequestMetadata.class);
+
+    var retry = fetchIn(reader.handleMetadata(TOPIC, ledBy(/* leader= */ 2, /* epoch= */ 4), 3));
+    assertEquals(2, retry.broker());
+    assertThat(reader.handleResponse(retry.requestId(), gone, 4))
+        .containsExactly(new ReaderEffect.OutOfRange(20));
   }
 
   @Test
