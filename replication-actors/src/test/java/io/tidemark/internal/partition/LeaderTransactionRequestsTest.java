@@ -141,7 +141,8 @@ class LeaderTransactionRequestsTest {
             PRODUCER.producerId(),
             PRODUCER.epoch(),
             COORDINATOR_EPOCH,
-            /* transaction= */ 1);
+            /* transaction= */ 1,
+            /* mayHaveAborted= */ false);
     scenario.input(LEADER, new ReplicaInput.ResponseReceived(requestId, accepted));
   }
 }

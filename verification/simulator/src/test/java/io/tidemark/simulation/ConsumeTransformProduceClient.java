@@ -25,18 +25,20 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.CoordinatorRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
-import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
+import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.simulation.engine.InvariantViolation;
 import io.tidemark.simulation.engine.SeededRandom;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
@@ -46,14 +48,22 @@ import java.util.function.Consumer;
  * process randomly crashes, stalls, or is replaced while it still runs.
  *
  * <p>Some instances behave like Kafka's clients before 4.0, which add partitions to a transaction
- * themselves and keep their producer epoch. As in Kafka, a delayed request of such a client can end
- * its next transaction. These instances therefore restart instead of beginning a transaction while
- * a request is unanswered.
+ * themselves and keep their producer epoch. They abandon a connection whose request has timed out,
+ * and that request may arrive during a later transaction. After a failed write they restart,
+ * because a real client would get a new epoch.
  */
 public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   static final String GROUP = "copiers";
   public static final int TIMEOUT_MS = 700;
   private static final int PROBE_TIMEOUT_MS = 60_000;
+  private static final int REQUEST_TIMEOUT_MS = 200;
+  private static final double LOSS_RATE = 0.03;
+
+  /** Higher, because a run has few transactions, and a late commit or abort does the most harm. */
+  private static final double END_LOSS_RATE = 0.35;
+
+  /** A Kafka client has at most one request to its coordinators in flight. */
+  private static final Object COORDINATOR_REQUEST = "coordinator";
 
   private final SimulatedClients clients;
   private final Simulation sim;
@@ -65,15 +75,19 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   private final GroupMemberCore member;
   private final TransactionCore core;
   private final SimProducer records;
+  private final KafkaClientConnections connections = new KafkaClientConnections();
 
   /** The next offset of each partition that it reads. */
   private final Map<PartitionId, Long> nextInputOffsets = new LinkedHashMap<>();
 
   private final Map<PartitionId, CommittedOffset> emitted = new LinkedHashMap<>();
+
+  /** Requests whose packets were lost. TCP retransmits them at the worst moment. */
+  private final List<Runnable> lostRequests = new ArrayList<>();
+
   private CommitOffsets membership;
   private TransactionChecker.Attempt attempt;
   private boolean hasWritten;
-  private int requestsInFlight;
   private boolean busy;
   private int unacknowledged;
   private boolean failed;
@@ -116,7 +130,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
                 Duration.ZERO,
                 Compression.NONE,
                 timeout,
-                Duration.ofMillis(isProbe ? 3_000 : 200),
+                Duration.ofMillis(isProbe ? 3_000 : REQUEST_TIMEOUT_MS),
                 Duration.ofMillis(20)));
     this.records =
         new SimProducer(
@@ -187,14 +201,17 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
             new PartitionId(topic, 0),
             new PartitionId(topic, 1),
             sim.transactions.firstPartitionOf(TopicName.GROUPS));
-    var request =
-        new CoordinatorRequest(
-            sim.transactions.firstPartitionOf(TopicName.TRANSACTIONS),
-            new TransactionRequest.AddPartitions(producer, all, /* verifyOnly= */ false));
     int coordinator = Math.max(1, sim.transactions.leaderOf(TopicName.TRANSACTIONS));
     CompletableFuture<ErrorCode> result = new CompletableFuture<>();
-    clients.after(timeout.toNanos(), "copier gives up", () -> result.complete(null));
-    sendToReplica(coordinator, request, it -> result.complete(it.error()));
+    clients.after(
+        REQUEST_TIMEOUT_MS * MS,
+        "copier times out",
+        () -> result.complete(ErrorCode.REQUEST_TIMED_OUT));
+    sendToCoordinator(
+        coordinator,
+        sim.transactions.firstPartitionOf(TopicName.TRANSACTIONS),
+        new TransactionRequest.AddPartitions(producer, all, /* verifyOnly= */ false),
+        it -> result.complete(it.error()));
     result.thenAccept(
         error ->
             clients.after(
@@ -206,42 +223,93 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   /**
    * Handles the result of adding partitions to the transaction: writes the records, retries, or
    * gives up.
-   *
-   * @param error null if the request has timed out
    */
   private void handlePartitionsAdded(
       TransactionalProducer producer, ErrorCode error, long deadline) {
     if (error == ErrorCode.NONE) {
       write(producer);
-    } else if (error != null && error.isRetriable() && sim.now < deadline) {
+    } else if (error.isRetriable() && sim.now < deadline) {
       clients.after(20 * MS, "copier retries", () -> run(() -> addPartitions(producer, deadline)));
     } else {
       die();
     }
   }
 
-  private void sendToReplica(int broker, ReplicaRequest<?> request, Consumer<Response> onResponse) {
+  private void sendToCoordinator(
+      int broker, PartitionId partition, TransactionRequest request, Consumer<Response> onResult) {
     sendRequest(
-        counted -> sim.sendToReplica(CLIENT_ENDPOINT, broker, request, counted::accept),
-        onResponse);
+        broker,
+        COORDINATOR_REQUEST,
+        request instanceof TransactionRequest.EndTransaction ? END_LOSS_RATE : LOSS_RATE,
+        (connection, onResponse) ->
+            sim.sendToReplica(
+                CLIENT_ENDPOINT,
+                broker,
+                new CoordinatorRequest(partition, onConnection(request, connection)),
+                onResponse::accept),
+        onResult);
   }
 
-  private void sendRequest(Consumer<Consumer<Response>> sending, Consumer<Response> onResponse) {
+  /** Adds the connection's number to a request, as the Kafka port does. */
+  private static TransactionRequest onConnection(TransactionRequest request, long connection) {
+    if (request instanceof TransactionRequest.AddPartitions add) {
+      return new TransactionRequest.AddPartitions(
+          add.producer().onConnection(connection), add.partitions(), add.verifyOnly());
+    }
+    if (request instanceof TransactionRequest.EndTransaction end) {
+      return new TransactionRequest.EndTransaction(
+          end.producer().onConnection(connection), end.commit());
+    }
+    return request;
+  }
+
+  private void sendOffsets(
+      int broker, GroupRequest.CommitInTransaction request, Consumer<Response> onResult) {
+    sendRequest(
+        broker,
+        COORDINATOR_REQUEST,
+        LOSS_RATE,
+        (connection, onResponse) ->
+            sim.sendToGroupCoordinator(
+                broker,
+                new GroupRequest.CommitInTransaction(
+                    request.commit(), request.producer().onConnection(connection)),
+                onResponse::accept),
+        onResult);
+  }
+
+  /**
+   * Sends a request, and for a legacy client chooses its connection.
+   *
+   * @param requestKey see {@link KafkaClientConnections#beginRequest}
+   * @param lossRate how likely it is that a legacy client's request waits for a retransmission
+   * @param sending gets the connection's number and the callback for the response
+   */
+  private void sendRequest(
+      int broker,
+      Object requestKey,
+      double lossRate,
+      BiConsumer<Long, Consumer<Response>> sending,
+      Consumer<Response> onResult) {
     if (!legacy) {
-      sending.accept(onResponse);
+      sending.accept(0L, onResult);
       return;
     }
-    requestsInFlight++;
-    AtomicBoolean first = new AtomicBoolean(true);
-    sim.network.withoutDuplicates(
-        () ->
-            sending.accept(
-                response -> {
-                  if (first.getAndSet(false)) {
-                    requestsInFlight--;
-                    onResponse.accept(response);
-                  }
-                }));
+    KafkaClientConnections.Connection connection = connections.beginRequest(broker, requestKey);
+    AtomicBoolean isFirstCopy = new AtomicBoolean(true);
+    Consumer<Response> onResponse =
+        response -> {
+          if (isFirstCopy.getAndSet(false) && connection.receiveResponse(requestKey)) {
+            onResult.accept(response);
+          }
+        };
+    Runnable send =
+        () -> sim.network.withoutDuplicates(() -> sending.accept(connection.number, onResponse));
+    if (!sim.faults.isHealed() && random.happens(lossRate)) {
+      lostRequests.add(send);
+    } else {
+      send.run();
+    }
   }
 
   /**
@@ -251,6 +319,8 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
   private void write(TransactionalProducer producer) {
     if (legacy && hasWritten) {
       sim.coverage.count("transaction-in-the-same-epoch");
+      lostRequests.forEach(Runnable::run);
+      lostRequests.clear();
     } else {
       records.begin(producer);
     }
@@ -303,10 +373,15 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
                             core.handleMetadata(
                                 send.topic(), it.topicId(), it.partitions(), sim.now))));
       } else if (effect instanceof TransactionEffect.SendTransactionRequest send) {
-        sendToReplica(send.broker(), send.request(), it -> handleResponse(send.requestId(), it));
+        sendToCoordinator(
+            send.broker(),
+            send.request().partition(),
+            send.request().body(),
+            it -> handleResponse(send.requestId(), it));
       } else if (effect instanceof TransactionEffect.SendGroupRequest send) {
-        sendRequest(
-            counted -> sim.sendToGroupCoordinator(send.broker(), send.request(), counted::accept),
+        sendOffsets(
+            send.broker(),
+            (GroupRequest.CommitInTransaction) send.request(),
             it -> handleResponse(send.requestId(), it));
       } else if (effect instanceof TransactionEffect.Begun begun && legacy) {
         addPartitions(begun.producer(), sim.now + timeout.toNanos());
@@ -342,8 +417,7 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
           member.handleTransactionCommitted(List.copyOf(emitted.values()), sim.now));
       emitted.clear();
     }
-    boolean mayBeLate = legacy && (failed || requestsInFlight > 0 || !core.isIdle());
-    if (!emitted.isEmpty() || error == ErrorCode.PRODUCER_FENCED || mayBeLate) {
+    if (!emitted.isEmpty() || error == ErrorCode.PRODUCER_FENCED || (legacy && failed)) {
       sim.sendToGroupCoordinator(
           Math.max(1, sim.transactions.leaderOf(TopicName.GROUPS)),
           new GroupRequest.Leave(GROUP, member.membership().memberId()),
@@ -395,9 +469,23 @@ public final class ConsumeTransformProduceClient implements SimProducer.Shell {
 
   @Override
   public void send(long requestId, int broker, ProduceRequest request) {
-    sendToReplica(
+    ProduceRequest copy = ProducerClient.copyOf(request);
+    int sequence = RecordBatch.at(copy.batches(), copy.batches().position()).baseSequence();
+    sendRequest(
         broker,
-        ProducerClient.copyOf(request),
+        List.of(copy.partition(), sequence),
+        LOSS_RATE,
+        (connection, onResponse) ->
+            sim.sendToReplica(
+                CLIENT_ENDPOINT,
+                broker,
+                new ProduceRequest(
+                    copy.partition(),
+                    copy.leaderEpoch(),
+                    copy.acks(),
+                    copy.batches(),
+                    copy.transaction().onConnection(connection)),
+                onResponse::accept),
         it -> run(() -> records.handleProduceResponse(requestId, (ProduceResponse) it, sim.now)));
   }
 

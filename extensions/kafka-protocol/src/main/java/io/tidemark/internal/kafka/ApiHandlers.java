@@ -46,7 +46,10 @@ final class ApiHandlers {
         api, (request, client, respond) -> handler.handle(request, client.caller(), respond));
   }
 
-  /** Registers a handler that needs the sender's {@code client.id} as well as its user and host. */
+  /**
+   * Registers a handler that needs the sender's {@code client.id} or connection as well as its user
+   * and host.
+   */
   @SuppressWarnings("unchecked") // Kafka parses all requests of one API into the same class.
   <T extends AbstractRequest> void registerWithClientId(
       ApiKeys api, Handler<T, KafkaClientIdentity> handler) {

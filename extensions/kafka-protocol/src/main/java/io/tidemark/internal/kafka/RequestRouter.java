@@ -97,7 +97,7 @@ final class RequestRouter {
     handlers.register(
         ApiKeys.METADATA,
         new MetadataRequests(brokerId, broker, settings.newTopics())::handleMetadata);
-    handlers.register(ApiKeys.PRODUCE, produceRequests::handleProduce);
+    handlers.registerWithClientId(ApiKeys.PRODUCE, produceRequests::handleProduce);
     handlers.register(ApiKeys.FETCH, new FetchRequests(broker, clientMemory)::handleFetch);
     handlers.register(ApiKeys.LIST_OFFSETS, new ListOffsetsRequests(broker)::handleListOffsets);
     handlers.register(
@@ -142,7 +142,7 @@ final class RequestRouter {
     handlers.register(ApiKeys.OFFSET_COMMIT, offsets::handleOffsetCommit);
     handlers.register(ApiKeys.OFFSET_FETCH, offsets::handleOffsetFetch);
     AdminApis.registerGroupApis(handlers, brokerId, broker);
-    handlers.register(
+    handlers.registerWithClientId(
         ApiKeys.TXN_OFFSET_COMMIT, new TxnOffsetCommitRequests(broker)::handleTxnOffsetCommit);
   }
 
@@ -150,9 +150,10 @@ final class RequestRouter {
     var transactions = new TransactionRequests(broker);
     var listings = new TransactionListingRequests(brokerId, broker);
     var hanging = new HangingTransactionRequests(broker);
-    handlers.register(ApiKeys.ADD_PARTITIONS_TO_TXN, transactions::handleAddPartitionsToTxn);
-    handlers.register(ApiKeys.ADD_OFFSETS_TO_TXN, transactions::handleAddOffsetsToTxn);
-    handlers.register(ApiKeys.END_TXN, transactions::handleEndTxn);
+    handlers.registerWithClientId(
+        ApiKeys.ADD_PARTITIONS_TO_TXN, transactions::handleAddPartitionsToTxn);
+    handlers.registerWithClientId(ApiKeys.ADD_OFFSETS_TO_TXN, transactions::handleAddOffsetsToTxn);
+    handlers.registerWithClientId(ApiKeys.END_TXN, transactions::handleEndTxn);
     handlers.register(ApiKeys.LIST_TRANSACTIONS, listings::handleListTransactions);
     handlers.register(ApiKeys.DESCRIBE_TRANSACTIONS, listings::handleDescribeTransactions);
     handlers.register(ApiKeys.DESCRIBE_PRODUCERS, hanging::handleDescribeProducers);
@@ -228,15 +229,15 @@ final class RequestRouter {
   private void dispatch(
       AbstractRequest request, RequestContext context, Caller caller, RequestExchange exchange) {
     RequestHeader header = context.header;
+    var client =
+        new KafkaClientIdentity(caller, header.clientId(), Long.parseLong(context.connectionId));
     Consumer<AbstractResponse> respond =
         response -> networkThread.execute(() -> sendResponse(response, context, exchange));
     try {
       if (request instanceof ProduceRequest produce && produce.acks() == 0) {
-        produceRequests.handleProduceWithoutAcks(produce, caller, exchange);
+        produceRequests.handleProduceWithoutAcks(produce, client, exchange);
       } else {
-        handlers
-            .handlerFor(header.apiKey())
-            .handle(request, new KafkaClientIdentity(caller, header.clientId()), respond);
+        handlers.handlerFor(header.apiKey()).handle(request, client, respond);
       }
     } catch (InvalidRegularExpression e) {
       respond.accept(request.getErrorResponse(e));

@@ -1,5 +1,7 @@
 package io.tidemark.internal.kafka;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.ToIntFunction;
@@ -9,7 +11,10 @@ import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Sends single requests to coordinators, and repeats them while those are not ready. */
+/**
+ * Sends single requests to coordinators, and repeats them on the same connection while those are
+ * not ready.
+ */
 record Coordinators(ThreeBrokers brokers) {
   private static final Set<Errors> NOT_READY =
       Set.of(
@@ -37,11 +42,15 @@ record Coordinators(ThreeBrokers brokers) {
   static <T extends ApiMessage> T sendUntilReady(
       Node node, ApiMessage request, int version, ToIntFunction<T> error) {
     AtomicReference<T> last = new AtomicReference<>();
-    ThreeBrokers.until(
-        () -> {
-          last.set(ThreeBrokers.sendRequest(node, request, version));
-          return !NOT_READY.contains(Errors.forCode((short) error.applyAsInt(last.get())));
-        });
+    try (var connection = new WireConnection(node)) {
+      ThreeBrokers.until(
+          () -> {
+            last.set(connection.send(request, version));
+            return !NOT_READY.contains(Errors.forCode((short) error.applyAsInt(last.get())));
+          });
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
     return last.get();
   }
 

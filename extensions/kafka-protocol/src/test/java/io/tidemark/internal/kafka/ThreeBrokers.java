@@ -5,12 +5,9 @@ import static org.junit.jupiter.api.Assumptions.assumeFalse;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.testkit.TidemarkTestKit;
-import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
-import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -32,7 +29,6 @@ import org.apache.kafka.common.ElectionType;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
-import org.apache.kafka.common.message.ApiMessageType;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsTopic;
@@ -41,11 +37,7 @@ import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
 import org.apache.kafka.common.message.MetadataResponseData.MetadataResponsePartition;
-import org.apache.kafka.common.message.RequestHeaderData;
-import org.apache.kafka.common.message.ResponseHeaderData;
 import org.apache.kafka.common.protocol.ApiMessage;
-import org.apache.kafka.common.protocol.ByteBufferAccessor;
-import org.apache.kafka.common.requests.RequestUtils;
 import org.apache.kafka.common.utils.Utils;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.extension.AfterAllCallback;
@@ -331,27 +323,10 @@ public final class ThreeBrokers implements BeforeAllCallback, AfterAllCallback {
   }
 
   /** Sends one request on a connection of its own. */
-  @SuppressWarnings("unchecked")
   public static <T extends ApiMessage> T sendRequest(Node node, ApiMessage request, int version)
       throws IOException {
-    short v = (short) version;
-    ApiMessageType type = ApiMessageType.fromApiKey(request.apiKey());
-    var header =
-        new RequestHeaderData()
-            .setRequestApiKey(request.apiKey())
-            .setRequestApiVersion(v)
-            .setClientId("test");
-    ByteBuffer bytes = RequestUtils.serialize(header, type.requestHeaderVersion(v), request, v);
-    try (Socket socket = new Socket(node.host(), node.port())) {
-      socket.setSoTimeout(60_000);
-      var frame = ByteBuffer.allocate(Integer.BYTES + bytes.remaining());
-      socket.getOutputStream().write(frame.putInt(bytes.remaining()).put(bytes).array());
-      var in = new DataInputStream(socket.getInputStream());
-      var responseBytes = new ByteBufferAccessor(ByteBuffer.wrap(in.readNBytes(in.readInt())));
-      new ResponseHeaderData().read(responseBytes, type.responseHeaderVersion(v));
-      ApiMessage response = type.newResponse();
-      response.read(responseBytes, v);
-      return (T) response;
+    try (var connection = new WireConnection(node)) {
+      return connection.send(request, version);
     }
   }
 

@@ -2,13 +2,20 @@ package io.tidemark.internal.kafka;
 
 import static io.tidemark.internal.kafka.ThreeBrokers.uniqueName;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assumptions.assumeFalse;
 
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntSupplier;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestPartition;
+import org.apache.kafka.common.message.TxnOffsetCommitRequestData.TxnOffsetCommitRequestTopic;
+import org.apache.kafka.common.protocol.Errors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -39,6 +46,45 @@ class TransactionsAsInKafkaTest {
     }
     assertEquals(List.of("0", "1"), BROKERS.committedValues(output));
     ThreeBrokers.until(() -> BROKERS.committed(group, input) == 2);
+  }
+
+  /** Kafka accepts all of these requests (KAFKA-17754). */
+  @Test
+  void unlike_in_kafka_requests_on_an_abandoned_connection_do_not_change_the_next_transaction()
+      throws Exception {
+    assumeFalse(ThreeBrokers.isKafka(), "Kafka has this fault");
+    String topic = BROKERS.topic(1);
+    String group = uniqueName();
+    Node leader = BROKERS.describe(new TopicPartition(topic, 0)).leader();
+    Coordinators coordinators = new Coordinators(BROKERS);
+    Node groupCoordinator = coordinators.ofGroup(group);
+    var offsets =
+        new TxnOffsetCommitRequestTopic()
+            .setName(topic)
+            .setPartitions(List.of(new TxnOffsetCommitRequestPartition()));
+    var commit = new TxnOffsetCommitRequestData().setGroupId(group).setTopics(List.of(offsets));
+    var producer = new WireProducer(coordinators, /* legacy= */ true);
+    List<IntSupplier> requests =
+        List.of(
+            () -> producer.addPartition(topic),
+            () -> producer.addOffsets(group),
+            () -> producer.produce(leader, topic, 9),
+            () -> producer.commitOffsets(groupCoordinator, commit, 3));
+    assertEquals(0, producer.init(60_000));
+    assertEquals(0, producer.addPartition(topic));
+    assertEquals(0, producer.end(/* commit= */ false));
+    requests.forEach(it -> assertEquals(0, it.getAsInt()));
+
+    producer.isDelayed = true;
+    producer.sequence = 1;
+
+    int retry = Errors.COORDINATOR_LOAD_IN_PROGRESS.code();
+    assertEquals(retry, producer.end(/* commit= */ false));
+    assertEquals(
+        List.of(retry, retry, (int) Errors.NOT_ENOUGH_REPLICAS.code(), retry),
+        requests.stream().map(IntSupplier::getAsInt).toList());
+    producer.isDelayed = false;
+    assertEquals(0, producer.end(/* commit= */ true));
   }
 
   /** KIP-664: find-hanging and abort begin with this request. */

@@ -1,9 +1,11 @@
 package io.tidemark.internal.kafka;
 
-import static io.tidemark.internal.kafka.Coordinators.errorOf;
 import static io.tidemark.internal.kafka.Coordinators.sendUntilReady;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.List;
+import java.util.function.ToIntFunction;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.compress.Compression;
 import org.apache.kafka.common.message.AddOffsetsToTxnRequestData;
@@ -23,6 +25,7 @@ import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.TxnOffsetCommitRequestData;
 import org.apache.kafka.common.message.TxnOffsetCommitResponseData;
+import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 
@@ -36,6 +39,12 @@ final class WireProducer {
 
   long id = -1;
   short epoch = -1;
+  int sequence;
+
+  /**
+   * Whether requests arrive on connections that the producer has abandoned, and are not retried.
+   */
+  boolean isDelayed;
 
   WireProducer(Coordinators coordinators, boolean legacy) {
     this.coordinator = coordinators.ofTransaction(name);
@@ -93,7 +102,7 @@ final class WireProducer {
             Compression.NONE,
             id,
             epoch,
-            0,
+            sequence,
             new SimpleRecord(System.currentTimeMillis(), new byte[1]));
     var request =
         new ProduceRequestData().setTransactionalId(name).setAcks((short) -1).setTimeoutMs(30_000);
@@ -128,6 +137,18 @@ final class WireProducer {
             .setProducerEpoch(epoch)
             .setCommitted(commit);
     return errorOf(coordinator, request, legacy ? 3 : 5, EndTxnResponseData::errorCode);
+  }
+
+  private <T extends ApiMessage> int errorOf(
+      Node node, ApiMessage request, int version, ToIntFunction<T> error) {
+    if (!isDelayed) {
+      return Coordinators.errorOf(node, request, version, error);
+    }
+    try {
+      return error.applyAsInt(ThreeBrokers.sendRequest(node, request, version));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** Waits for the state, and takes the coordinator's epoch. */

@@ -8,9 +8,11 @@ import io.tidemark.common.Acl.Operation;
  *
  * @param legacy whether it is a Kafka client from before KIP-890. Such a client adds its partitions
  *     itself, and keeps its epoch after a transaction
+ * @param connection for a legacy producer, the number that the node's Kafka port gave to the
+ *     connection on which this request arrived, for {@link ProducerConnections}. Otherwise 0
  */
 public record TransactionalProducer(
-    String transactionalId, long producerId, short epoch, boolean legacy) {
+    String transactionalId, long producerId, short epoch, boolean legacy, long connection) {
   /** Maximum length of a transactional id. */
   public static final int MAX_ID_LENGTH = 249;
 
@@ -25,6 +27,19 @@ public record TransactionalProducer(
           "the transactional id has %s characters; allowed: 1 to %s"
               .formatted(transactionalId.length(), MAX_ID_LENGTH));
     }
+  }
+
+  /** Creates a producer that is not tied to a connection. */
+  public TransactionalProducer(
+      String transactionalId, long producerId, short epoch, boolean legacy) {
+    this(transactionalId, producerId, epoch, legacy, /* connection= */ 0);
+  }
+
+  /** Returns this producer as the sender of a request on a connection to the Kafka port. */
+  public TransactionalProducer onConnection(long number) {
+    return legacy
+        ? new TransactionalProducer(transactionalId, producerId, epoch, legacy, number)
+        : this;
   }
 
   /** Returns the permission on the transactional ID that each of the producer's writes requires. */

@@ -9,6 +9,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.log.producer.LogTransactions;
 import io.tidemark.internal.log.producer.ProducerStates.Verdict;
 import io.tidemark.internal.partition.model.ReplicaInput;
+import io.tidemark.internal.protocol.ProducerConnections;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
@@ -69,10 +70,12 @@ public final class PartitionTransactions {
   private final Map<Long, Verification> verificationsByProducer = new LinkedHashMap<>();
 
   /**
-   * The lowest sequence number attempted by each legacy producer that has no batch in the log yet.
+   * The lowest sequence number attempted by each legacy producer that has no batch in the log yet,
+   * on any connection.
    */
   private final Map<TransactionalProducer, Integer> firstAttemptedSequences = new LinkedHashMap<>();
 
+  private final ProducerConnections connections = new ProducerConnections();
   private final RequestIdGenerator requestIds;
   private int waitingBatches;
   private long waitingBytes;
@@ -128,11 +131,14 @@ public final class PartitionTransactions {
     if (verificationsByProducer.containsKey(producerId)) {
       // The batch must not overtake the producer's earlier batches, which are still waiting.
       awaitVerification(write, step);
-    } else if (logTransactions().openTransactionOf(producerId).producerEpoch() == producer.epoch()
-        || !(produces.producers().check(write.batch()) instanceof Verdict.Accept)) {
-      // No transaction begins here: it is already open, or the batch is a duplicate or invalid.
+    } else if (!(produces.producers().check(write.batch()) instanceof Verdict.Accept)) {
+      // The batch is a duplicate or invalid, so this only responds to it.
       produces.append(write, step);
-    } else if (write.batch().baseSequence() != firstSequence(producer, write.batch())) {
+    } else if (logTransactions().openTransactionOf(producerId).producerEpoch()
+        == producer.epoch()) {
+      appendFromCurrentConnection(write, step);
+    } else if (write.batch().baseSequence()
+        != firstSequence(producer.onConnection(0), write.batch())) {
       reject(
           write,
           ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
@@ -147,7 +153,20 @@ public final class PartitionTransactions {
           "an unclean leader election lost the end of an earlier transaction; an abort ends both",
           step);
     } else {
+      appendFromCurrentConnection(write, step);
+    }
+  }
+
+  /**
+   * Appends a batch to its producer's transaction, unless the batch may be left over from an
+   * aborted transaction on a connection that the producer has abandoned (T16).
+   */
+  private void appendFromCurrentConnection(ValidatedProduce write, ReplicaStep step) {
+    if (connections.admit(producerOf(write.request()), write.batch().baseSequence())) {
       produces.append(write, step);
+    } else {
+      // Every Kafka client retries after this error, and keeps its connection.
+      reject(write, ErrorCode.NOT_ENOUGH_REPLICAS, ProducerConnections.RETRY_MESSAGE, step);
     }
   }
 
@@ -223,6 +242,13 @@ public final class PartitionTransactions {
       boolean noMarkerSince =
           logTransactions().lastMarkerOf(verification.producer().producerId()).offset()
               == verification.lastMarkerOffset();
+      if (noMarkerSince
+          && response instanceof TransactionResponse.Accepted accepted
+          && !accepted.mayHaveAborted()) {
+        // All batches of committed transactions are in the log, so their delayed copies are
+        // recognized by their sequence numbers.
+        connections.confirm(verification.producer());
+      }
       for (ValidatedProduce write : verification.writes()) {
         boolean responseApplies =
             noMarkerSince && producerOf(write.request()).equals(verification.producer());
@@ -243,6 +269,9 @@ public final class PartitionTransactions {
       ReplicaInput.RequestReceived received, WriteMarkerRequest request, ReplicaStep step) {
     TransactionMarker marker = request.marker();
     firstAttemptedSequences.keySet().removeIf(it -> it.producerId() == marker.producerId());
+    if (!marker.commit()) {
+      connections.handleAbort(marker.producerId());
+    }
     LogTransactions.Marker last = logTransactions().lastMarkerOf(marker.producerId());
     if (marker.coordinatorEpoch() < last.coordinatorEpoch()) {
       produces.fail(

@@ -33,6 +33,10 @@ final class TransactionFixture {
   static final TransactionalProducer LEGACY_PRODUCER = legacyProducer(PRODUCER_ID);
 
   final PartitionTransactions transactions;
+
+  /** Whether the coordinator's confirmations say that the producer may have aborted before. */
+  boolean mayHaveAborted;
+
   private final LeaderFixture fixture;
   private final PendingProduces produces;
 
@@ -98,7 +102,12 @@ final class TransactionFixture {
   void confirm(long verificationId) {
     var response =
         new TransactionResponse.Accepted(
-            ErrorCode.NONE, PRODUCER_ID, PRODUCER.epoch(), COORDINATOR_EPOCH, /* transaction= */ 1);
+            ErrorCode.NONE,
+            PRODUCER_ID,
+            PRODUCER.epoch(),
+            COORDINATOR_EPOCH,
+            /* transaction= */ 1,
+            mayHaveAborted);
     transactions.handleVerificationResponse(verificationId, response, fixture.step());
     completeWrites();
   }

@@ -69,6 +69,42 @@ class TransactionVerificationTest {
   }
 
   @Test
+  void a_delayed_batch_of_an_aborted_legacy_transaction_does_not_open_the_next_transaction() {
+    TransactionalProducer abandoned = LEGACY_PRODUCER.onConnection(1);
+    partition.begin(abandoned, 0);
+    abortLegacyTransaction();
+
+    long delayed = partition.produce(abandoned, 1);
+    partition.confirm(partition.verificationId());
+
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, fixture.errorOf(delayed));
+  }
+
+  @Test
+  void delayed_batches_of_an_aborted_legacy_transaction_do_not_join_the_next_open_transaction() {
+    TransactionalProducer abandoned = LEGACY_PRODUCER.onConnection(1);
+    TransactionalProducer live = LEGACY_PRODUCER.onConnection(2);
+    partition.begin(abandoned, 0);
+    abortLegacyTransaction();
+    partition.produce(live, 1);
+    partition.confirm(partition.verificationId());
+    partition.begin(live, 1);
+
+    long delayed = partition.produce(abandoned, 2);
+    long delayedBehindIt = partition.produce(abandoned, 3);
+    partition.completeWrites();
+
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, fixture.errorOf(delayed));
+    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, fixture.errorOf(delayedBehindIt));
+  }
+
+  private void abortLegacyTransaction() {
+    partition.writeLegacyMarker(/* transaction= */ 1);
+    partition.completeWrites();
+    partition.mayHaveAborted = true;
+  }
+
+  @Test
   void a_batch_fails_with_invalid_producer_epoch_if_the_coordinator_has_fenced_its_producer() {
     long write = partition.produce(PRODUCER, 0);
 
@@ -143,7 +179,7 @@ class TransactionVerificationTest {
     }
     assertEquals(
         ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
-        fixture.errorOf(partition.produce(LEGACY_PRODUCER, 6)));
+        fixture.errorOf(partition.produce(LEGACY_PRODUCER.onConnection(2), 6)));
 
     partition.writeLegacyMarker(/* transaction= */ 1);
 

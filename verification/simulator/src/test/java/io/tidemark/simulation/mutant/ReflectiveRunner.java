@@ -62,7 +62,7 @@ final class ReflectiveRunner {
 
   /**
    * Runs a test and returns its failure, if any. The test has either no parameters or a {@link
-   * ValueSource} of longs.
+   * ValueSource} of longs, booleans or strings.
    */
   static Optional<Throwable> runTest(Method test) throws ReflectiveOperationException {
     ValueSource values = test.getAnnotation(ValueSource.class);
@@ -71,6 +71,12 @@ final class ReflectiveRunner {
         runOnNewInstance(test);
       } else {
         for (long value : values.longs()) {
+          runOnNewInstance(test, value);
+        }
+        for (boolean value : values.booleans()) {
+          runOnNewInstance(test, value);
+        }
+        for (String value : values.strings()) {
           runOnNewInstance(test, value);
         }
       }

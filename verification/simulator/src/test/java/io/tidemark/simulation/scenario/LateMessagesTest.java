@@ -5,11 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.TransactionState;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitInTransaction;
 import io.tidemark.internal.protocol.replica.TransactionRequest.AddPartitions;
 import io.tidemark.internal.protocol.replica.TransactionRequest.EndTransaction;
 import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import io.tidemark.simulation.SimulatedNode;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -20,8 +22,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests that delayed requests and markers of one transaction do not affect the producer's next
- * transaction, apart from one documented case for older Kafka clients. It also tests the switch to
- * a new producer ID when the 16-bit epoch runs out. Several cases come from Kafka's bug reports.
+ * transaction. It also tests the switch to a new producer ID when the 16-bit epoch runs out.
+ * Several cases come from Kafka's bug reports.
  */
 @Tag("long")
 class LateMessagesTest {
@@ -104,14 +106,21 @@ class LateMessagesTest {
   }
 
   private void sendOffset(TransactionalProducer producer, long offset) {
+    addOffsetsPartition(producer);
+    assertEquals(ErrorCode.NONE, scenario.sendAndAwait(offsetCommit(producer, offset)).error());
+  }
+
+  private void addOffsetsPartition(TransactionalProducer producer) {
     scenario.sendAndAwait(
         new AddPartitions(
             producer,
             List.of(scenario.sim.transactions.firstPartitionOf(TopicName.GROUPS)),
             /* verifyOnly= */ false));
-    var commit =
-        new CommitInTransaction(scenario.offsetCommit(TransactionScenario.GROUP, offset), producer);
-    assertEquals(ErrorCode.NONE, scenario.sendAndAwait(commit).error());
+  }
+
+  private CommitInTransaction offsetCommit(TransactionalProducer producer, long offset) {
+    return new CommitInTransaction(
+        scenario.offsetCommit(TransactionScenario.GROUP, offset), producer);
   }
 
   @Test
@@ -147,18 +156,118 @@ class LateMessagesTest {
     assertEquals(List.of("plain"), scenario.readCommitted(0));
   }
 
-  /** Reproduces KAFKA-17754. The result for legacy producers is a documented limitation. */
+  @Test
+  void a_delayed_commit_request_with_the_previous_epoch_does_not_commit_the_next_transaction() {
+    TransactionalProducer producer = begin(scenario.init("a"), "first");
+    beginSecond(scenario.commit(producer), "second");
+
+    scenario.sendOnce(new EndTransaction(producer, /* commit= */ true));
+
+    assertEquals(List.of("first"), scenario.readCommitted(0));
+  }
+
+  /** KAFKA-17754. */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void a_delayed_duplicate_commit_request_commits_the_next_transaction_only_for_legacy_producers(
-      boolean legacy) {
-    TransactionalProducer producer = scenario.init("a", legacy);
-    TransactionalProducer next = scenario.commit(begin(producer, "first"));
-    beginSecond(next, "second");
+  void a_commit_request_on_an_abandoned_connection_does_not_commit_the_next_transaction(
+      boolean failsOver) {
+    TransactionalProducer abandoned = begin(scenario.initLegacy("a").onConnection(1), "first");
+    TransactionalProducer live = beginSecond(scenario.commit(abandoned.onConnection(2)), "second");
+    failOverIf(failsOver, scenario.coordinator(TopicName.TRANSACTIONS));
 
-    scenario.sendAndAwait(new EndTransaction(producer, /* commit= */ true));
+    scenario.sendOnce(new EndTransaction(abandoned, /* commit= */ true));
 
-    assertEquals(legacy ? List.of("first", "second") : List.of("first"), scenario.readCommitted(0));
+    scenario.abort(live);
+    assertEquals(List.of("first"), scenario.readCommitted(0));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_request_to_add_partitions_on_an_abandoned_connection_does_not_begin_a_transaction(
+      boolean failsOver) {
+    TransactionalProducer abandoned = scenario.initLegacy("a").onConnection(1);
+    scenario.commit(begin(abandoned.onConnection(2), "first"));
+    scenario.settle();
+    failOverIf(failsOver, scenario.coordinator(TopicName.TRANSACTIONS));
+
+    scenario.sendOnce(
+        new AddPartitions(abandoned, List.of(scenario.partition(0)), /* verifyOnly= */ false));
+
+    assertEquals(TransactionState.COMPLETE_COMMIT, scenario.stateOf("a"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void offsets_on_an_abandoned_connection_do_not_replace_the_offsets_of_the_next_transaction(
+      boolean failsOver) {
+    TransactionalProducer abandoned = scenario.initLegacy("a").onConnection(1);
+    TransactionalProducer live = abandoned.onConnection(2);
+    sendOffset(abandoned, 1);
+    sendOffset(live, 2);
+    scenario.commit(live);
+    sendOffset(live, 3);
+    failOverIf(failsOver, scenario.coordinator(TopicName.GROUPS));
+
+    scenario.sendOnce(offsetCommit(abandoned, 2));
+
+    scenario.commit(live);
+    assertEquals(List.of(3L), scenario.committedOffsets());
+  }
+
+  /** The producer gives the offsets up, so no retry on a new connection replaces the old one. */
+  @Test
+  void delayed_offsets_of_an_aborted_transaction_are_not_committed_by_the_next_transaction() {
+    TransactionalProducer abandoned = scenario.initLegacy("a").onConnection(1);
+    TransactionalProducer live = abandoned.onConnection(2);
+    sendOffset(abandoned, 1);
+    scenario.abort(live);
+    addOffsetsPartition(live);
+
+    scenario.sendOnce(offsetCommit(abandoned, 2));
+
+    scenario.commit(live);
+    assertEquals(List.of(), scenario.committedOffsets());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"nothing", "leader", "coordinator"})
+  void a_delayed_batch_of_an_aborted_transaction_is_not_committed_by_the_next_transaction(
+      String failsOver) {
+    TransactionalProducer abandoned = begin(scenario.initLegacy("a").onConnection(1), "aborted");
+    TransactionalProducer live = scenario.abort(abandoned.onConnection(2));
+    scenario.sendAndAwait(
+        new AddPartitions(live, List.of(scenario.partition(0)), /* verifyOnly= */ false));
+    failOverIf(failsOver.equals("leader"), scenario.leader());
+    failOverIf(failsOver.equals("coordinator"), scenario.coordinator(TopicName.TRANSACTIONS));
+
+    scenario.sendOnce(scenario.secondBatch(abandoned, 0, "delayed"));
+
+    scenario.sendAndAwait(scenario.secondBatch(live, 0, "live"));
+    scenario.commit(live);
+    assertEquals(List.of("live"), scenario.readCommitted(0));
+  }
+
+  @Test
+  void a_legacy_producer_that_keeps_its_connections_and_commits_never_has_to_retry() {
+    TransactionalProducer producer = scenario.initLegacy("a").onConnection(1);
+    for (int partition = 0; partition < 2; partition++) {
+      var add =
+          new AddPartitions(
+              producer, List.of(scenario.partition(partition)), /* verifyOnly= */ false);
+
+      assertEquals(ErrorCode.NONE, scenario.sendOnce(add).error());
+      assertEquals(
+          ErrorCode.NONE, scenario.sendOnce(scenario.firstBatch(producer, partition, "a")).error());
+      assertEquals(
+          ErrorCode.NONE,
+          scenario.sendOnce(new EndTransaction(producer, /* commit= */ true)).error());
+    }
+  }
+
+  private void failOverIf(boolean failsOver, SimulatedNode node) {
+    if (failsOver) {
+      scenario.failOver(node);
+    }
   }
 
   /** KAFKA-20090. */

@@ -13,6 +13,8 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.ProducerConnections;
+import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.TransactionState;
 import io.tidemark.internal.protocol.TransactionalProducer;
@@ -147,19 +149,43 @@ final class TransactionScenario {
     return result.join();
   }
 
+  /** Sends a request as a live client does, which repeats it if its connection is in doubt. */
   <A extends ReplicaResponse> A sendAndAwait(ReplicaRequest<A> request) {
-    return await(send(leaderOf(request.partition()), request));
+    A response = sendOnce(request);
+    return asksForRetry(response) ? sendOnce(request) : response;
   }
 
   TransactionResponse sendAndAwait(TransactionRequest request) {
-    return sendAndAwait(
-        new CoordinatorRequest(sim.transactions.firstPartitionOf(TopicName.TRANSACTIONS), request));
+    return sendAndAwait(toCoordinator(request));
   }
 
   GroupResponse sendAndAwait(GroupRequest request) {
+    GroupResponse response = sendOnce(request);
+    return asksForRetry(response) ? sendOnce(request) : response;
+  }
+
+  /** Delivers a request without a retry, as on a connection that its client has abandoned. */
+  <A extends ReplicaResponse> A sendOnce(ReplicaRequest<A> request) {
+    return await(send(leaderOf(request.partition()), request));
+  }
+
+  TransactionResponse sendOnce(TransactionRequest request) {
+    return sendOnce(toCoordinator(request));
+  }
+
+  GroupResponse sendOnce(GroupRequest request) {
     CompletableFuture<GroupResponse> result = new CompletableFuture<>();
     sim.sendToGroupCoordinator(coordinator(TopicName.GROUPS).id, request, result::complete);
     return await(result);
+  }
+
+  private CoordinatorRequest toCoordinator(TransactionRequest request) {
+    return new CoordinatorRequest(
+        sim.transactions.firstPartitionOf(TopicName.TRANSACTIONS), request);
+  }
+
+  private static boolean asksForRetry(Response response) {
+    return response.toString().contains(ProducerConnections.RETRY_MESSAGE);
   }
 
   /** Returns a producer that has not received its producer ID and epoch yet. */
@@ -223,7 +249,11 @@ final class TransactionScenario {
       TransactionalProducer producer, TransactionResponse response) {
     var next = assertInstanceOf(TransactionResponse.Accepted.class, response, response::toString);
     return new TransactionalProducer(
-        producer.transactionalId(), next.producerId(), next.producerEpoch(), producer.legacy());
+        producer.transactionalId(),
+        next.producerId(),
+        next.producerEpoch(),
+        producer.legacy(),
+        producer.connection());
   }
 
   TransactionState stateOf(String id) {

@@ -2,6 +2,7 @@ package io.tidemark.internal.kafka.group;
 
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
+import io.tidemark.internal.kafka.common.KafkaClientIdentity;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
 import io.tidemark.internal.protocol.PartitionId;
@@ -9,7 +10,6 @@ import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitInTransaction;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
-import io.tidemark.internal.security.Caller;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -48,7 +48,9 @@ public final class TxnOffsetCommitRequests {
   }
 
   public void handleTxnOffsetCommit(
-      TxnOffsetCommitRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+      TxnOffsetCommitRequest request,
+      KafkaClientIdentity client,
+      Consumer<AbstractResponse> respond) {
     var response = new TxnOffsetCommitResponseData();
     Map<CommittedOffset, TxnOffsetCommitResponsePartition> validOffsets = new LinkedHashMap<>();
     TopicResolver topics = new TopicResolver(broker.image());
@@ -84,7 +86,7 @@ public final class TxnOffsetCommitRequests {
     commit(
         request,
         List.copyOf(validOffsets.keySet()),
-        caller,
+        client,
         code -> {
           validOffsets.values().forEach(it -> it.setErrorCode(code));
           respond.accept(new TxnOffsetCommitResponse(response));
@@ -98,7 +100,7 @@ public final class TxnOffsetCommitRequests {
   private void commit(
       TxnOffsetCommitRequest request,
       List<CommittedOffset> offsets,
-      Caller caller,
+      KafkaClientIdentity client,
       Consumer<Short> onErrorCode) {
     TxnOffsetCommitRequestData data = request.data();
     int generation = data.generationIdOrMemberEpoch();
@@ -113,12 +115,13 @@ public final class TxnOffsetCommitRequests {
                 data.groupInstanceId(), request.version() < FIRST_VERSION_WITH_MEMBER_EPOCH);
     var producer =
         new TransactionalProducer(
-            data.transactionalId(),
-            data.producerId(),
-            data.producerEpoch(),
-            request.version() < FIRST_VERSION_WITH_TRANSACTIONS_V2);
+                data.transactionalId(),
+                data.producerId(),
+                data.producerEpoch(),
+                request.version() < FIRST_VERSION_WITH_TRANSACTIONS_V2)
+            .onConnection(client.connection());
     coordinator.send(
-        caller,
+        client.caller(),
         new CommitInTransaction(commit, producer),
         result ->
             onErrorCode.accept(

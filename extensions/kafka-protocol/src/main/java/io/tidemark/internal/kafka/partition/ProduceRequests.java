@@ -4,6 +4,7 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.KafkaClientIdentity;
 import io.tidemark.internal.kafka.common.RequestExchange;
 import io.tidemark.internal.kafka.common.ResponseCountdown;
 import io.tidemark.internal.kafka.common.TopicResolver;
@@ -90,11 +91,11 @@ public final class ProduceRequests {
   }
 
   public void handleProduce(
-      ProduceRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+      ProduceRequest request, KafkaClientIdentity client, Consumer<AbstractResponse> respond) {
     ProduceResponseData response = new ProduceResponseData();
     produce(
         request,
-        caller,
+        client,
         response,
         () -> {
           addLeaderEndpoints(response);
@@ -127,11 +128,11 @@ public final class ProduceRequests {
    * the client refreshes its metadata.
    */
   public void handleProduceWithoutAcks(
-      ProduceRequest request, Caller caller, RequestExchange exchange) {
+      ProduceRequest request, KafkaClientIdentity client, RequestExchange exchange) {
     ProduceResponseData response = new ProduceResponseData();
     produce(
         request,
-        caller,
+        client,
         response,
         () -> {
           Set<Errors> errors = EnumSet.noneOf(Errors.class);
@@ -167,7 +168,10 @@ public final class ProduceRequests {
    * when all results have arrived.
    */
   private void produce(
-      ProduceRequest request, Caller caller, ProduceResponseData response, Runnable onComplete) {
+      ProduceRequest request,
+      KafkaClientIdentity client,
+      ProduceResponseData response,
+      Runnable onComplete) {
     MetadataImage image = broker.image();
     TopicResolver topics = new TopicResolver(image);
     List<PartitionWrite> writes = new ArrayList<>();
@@ -204,14 +208,14 @@ public final class ProduceRequests {
       }
       allowanceBytes -=
           sendToLeader(
-              caller,
+              client.caller(),
               request.acks() == 0 ? INITIAL_BACKOFF_MS : 0,
               new io.tidemark.internal.protocol.replica.ProduceRequest(
                   partitionId,
                   -1,
                   acksOf(request, write.batch()),
                   write.batch(),
-                  transactionOf(request, write.batch())),
+                  transactionOf(request, write.batch(), client.connection())),
               result -> {
                 fillPartitionResponse(result, request.version(), write.response());
                 if (result.error() == ErrorCode.INVALID_RECORD) {
@@ -282,7 +286,7 @@ public final class ProduceRequests {
    * This method only reads the header, and leaves validation to the leader.
    */
   private static @Nullable TransactionalProducer transactionOf(
-      ProduceRequest request, ByteBuffer batch) {
+      ProduceRequest request, ByteBuffer batch, long connection) {
     String transactionalId = request.transactionalId();
     int batchStart = batch.position();
     if (transactionalId == null
@@ -292,10 +296,11 @@ public final class ProduceRequests {
       return null;
     }
     return new TransactionalProducer(
-        transactionalId,
-        batch.getLong(batchStart + PRODUCER_ID_POSITION),
-        batch.getShort(batchStart + PRODUCER_EPOCH_POSITION),
-        request.version() < FIRST_VERSION_WITH_TRANSACTIONS_V2);
+            transactionalId,
+            batch.getLong(batchStart + PRODUCER_ID_POSITION),
+            batch.getShort(batchStart + PRODUCER_EPOCH_POSITION),
+            request.version() < FIRST_VERSION_WITH_TRANSACTIONS_V2)
+        .onConnection(connection);
   }
 
   private static Acks acksOf(ProduceRequest request, ByteBuffer batch) {

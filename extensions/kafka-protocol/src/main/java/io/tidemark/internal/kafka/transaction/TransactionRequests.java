@@ -3,6 +3,7 @@ package io.tidemark.internal.kafka.transaction;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.KafkaClientIdentity;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
 import io.tidemark.internal.metadata.TopicImage;
@@ -66,7 +67,9 @@ public final class TransactionRequests {
    * client may not write to it, none is added.
    */
   public void handleAddPartitionsToTxn(
-      AddPartitionsToTxnRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+      AddPartitionsToTxnRequest request,
+      KafkaClientIdentity client,
+      Consumer<AbstractResponse> respond) {
     AddPartitionsToTxnRequestData data = request.data();
     var response = new AddPartitionsToTxnResponseData();
     TopicResolver topics = new TopicResolver(broker.image());
@@ -78,7 +81,8 @@ public final class TransactionRequests {
       response.resultsByTopicV3AndBelow().add(topicResponse);
       boolean mayWrite =
           !TopicName.isInternal(topic.name())
-              && broker.allows(caller, RequiredPermission.topic(Operation.WRITE, topic.name()));
+              && broker.allows(
+                  client.caller(), RequiredPermission.topic(Operation.WRITE, topic.name()));
       for (int index : topic.partitions()) {
         requestedCount++;
         var result = new AddPartitionsToTxnPartitionResult().setPartitionIndex(index);
@@ -110,12 +114,14 @@ public final class TransactionRequests {
             data.v3AndBelowProducerEpoch(),
             /* legacy= */ true);
     addToTransaction(
-        caller, producer, partitions, error -> onResult.accept(errorCodeOf(error, request)));
+        client, producer, partitions, error -> onResult.accept(errorCodeOf(error, request)));
   }
 
   /** Adds the partition that stores a consumer group's offsets to the producer's transaction. */
   public void handleAddOffsetsToTxn(
-      AddOffsetsToTxnRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+      AddOffsetsToTxnRequest request,
+      KafkaClientIdentity client,
+      Consumer<AbstractResponse> respond) {
     AddOffsetsToTxnRequestData data = request.data();
     Consumer<ErrorCode> onResult =
         error ->
@@ -123,15 +129,17 @@ public final class TransactionRequests {
                 new AddOffsetsToTxnResponse(
                     new AddOffsetsToTxnResponseData().setErrorCode(errorCodeOf(error, request))));
     TopicImage groupsTopic = broker.image().topicsByName().get(TopicName.GROUPS);
-    if (!broker.allows(caller, RequiredPermission.group(Operation.READ, data.groupId()))) {
+    if (!broker.allows(client.caller(), RequiredPermission.group(Operation.READ, data.groupId()))) {
       onResult.accept(ErrorCode.GROUP_AUTHORIZATION_FAILED);
     } else if (groupsTopic == null) {
       // Describing an internal topic creates it.
       broker.describeTopic(
-          caller, TopicName.GROUPS, created -> onResult.accept(ErrorCode.CONCURRENT_TRANSACTIONS));
+          client.caller(),
+          TopicName.GROUPS,
+          created -> onResult.accept(ErrorCode.CONCURRENT_TRANSACTIONS));
     } else {
       addToTransaction(
-          caller,
+          client,
           new TransactionalProducer(
               data.transactionalId(), data.producerId(), data.producerEpoch(), /* legacy= */ true),
           List.of(
@@ -147,14 +155,15 @@ public final class TransactionRequests {
    * behalf, because the coordinator accepts this request only from brokers.
    */
   private void addToTransaction(
-      Caller caller,
+      KafkaClientIdentity client,
       TransactionalProducer producer,
       List<PartitionId> partitions,
       Consumer<ErrorCode> onResult) {
-    if (broker.allows(caller, producer.requiredPermission())) {
+    if (broker.allows(client.caller(), producer.requiredPermission())) {
       coordinators.send(
           Caller.APPLICATION,
-          new AddPartitions(producer, partitions, /* verifyOnly= */ false),
+          new AddPartitions(
+              producer.onConnection(client.connection()), partitions, /* verifyOnly= */ false),
           added -> onResult.accept(added.error()));
     } else {
       onResult.accept(producer.requiredPermission().authorizationError());
@@ -162,7 +171,7 @@ public final class TransactionRequests {
   }
 
   public void handleEndTxn(
-      EndTxnRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+      EndTxnRequest request, KafkaClientIdentity client, Consumer<AbstractResponse> respond) {
     EndTxnRequestData data = request.data();
     var producer =
         new TransactionalProducer(
@@ -171,8 +180,8 @@ public final class TransactionRequests {
             data.producerEpoch(),
             request.version() < FIRST_VERSION_WITH_EPOCH_BUMP);
     coordinators.send(
-        caller,
-        new EndTransaction(producer, data.committed()),
+        client.caller(),
+        new EndTransaction(producer.onConnection(client.connection()), data.committed()),
         result -> {
           var response =
               new EndTxnResponseData().setErrorCode(errorCodeOf(result.error(), request));

@@ -8,6 +8,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.BrokerStatus;
+import io.tidemark.internal.kafka.common.KafkaClientIdentity;
 import io.tidemark.internal.kafka.common.NewTopicDefaults;
 import io.tidemark.internal.kafka.group.GroupOffsetRequests;
 import io.tidemark.internal.memory.MemoryBudget;
@@ -233,7 +234,10 @@ class ResponseVersionsTest {
                 .setPartitionData(List.of(new PartitionProduceData().setRecords(records))));
 
     new ProduceRequests(broker)
-        .handleProduce(new ProduceRequest(data, version), CALLER, response::set);
+        .handleProduce(
+            new ProduceRequest(data, version),
+            new KafkaClientIdentity(CALLER, "test", /* connection= */ 0),
+            response::set);
   }
 
   @ParameterizedTest

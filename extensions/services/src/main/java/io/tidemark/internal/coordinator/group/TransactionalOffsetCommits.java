@@ -8,6 +8,7 @@ import io.tidemark.internal.coordinator.CoordinatorLog;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.coordinator.group.record.GroupRecord.Pending;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.ProducerConnections;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.group.GroupRequest;
@@ -53,6 +54,7 @@ final class TransactionalOffsetCommits {
   private final GroupSettings settings;
   private final CoordinatorLog<GroupRecord> log;
   private final Set<String> pendingGroupIds = new TreeSet<>();
+  private final ProducerConnections connections = new ProducerConnections();
 
   /**
    * The producer ID of each unanswered request to a transaction coordinator, by verification ID. A
@@ -116,17 +118,21 @@ final class TransactionalOffsetCommits {
   }
 
   /**
-   * Adds the offsets of a verified transaction to the group's pending offsets, unless the member is
-   * fenced or a limit is reached.
+   * Adds the offsets of a verified transaction to the group's pending offsets, unless the request
+   * may come from an abandoned connection (T16), the member is fenced or a limit is reached.
    */
   private GroupResponse storePendingOffsets(
       GroupRequest.CommitInTransaction request, TransactionResponse.Accepted added) {
+    TransactionalProducer producer = request.producer();
+    if (!connections.admit(producer, Set.copyOf(request.commit().offsets()).hashCode())) {
+      return request.errorResponse(
+          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ProducerConnections.RETRY_MESSAGE);
+    }
     GroupResponse rejection = groups.admitInTransaction(request.commit());
     if (rejection != null) {
       return rejection;
     }
     Group group = groups.requireGroup(request.groupId());
-    TransactionalProducer producer = request.producer();
     Pending pending =
         new Pending(
             producer.producerId(),
@@ -153,6 +159,9 @@ final class TransactionalOffsetCommits {
   GroupResponse handleMarker(WriteMarkerRequest request) {
     TransactionMarker marker = request.marker();
     verifications.values().removeIf(producerId -> producerId == marker.producerId());
+    if (!marker.commit()) {
+      connections.handleAbort(marker.producerId());
+    }
     List<Group> affected =
         groupsWithPendingOffsets().stream()
             .filter(it -> it.pendingOffsets.newestEntryOf(marker.producerId()) != null)

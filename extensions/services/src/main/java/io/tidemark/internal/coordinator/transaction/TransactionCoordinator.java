@@ -12,6 +12,7 @@ import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.protocol.NodeTag;
+import io.tidemark.internal.protocol.ProducerConnections;
 import io.tidemark.internal.protocol.TransactionState;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
@@ -153,6 +154,15 @@ public final class TransactionCoordinator
   private void processRequest(PendingRequest pending) {
     String transactionalId = pending.request().transactionalId();
     TransactionMetadata metadata = store.all().get(transactionalId);
+    if (!rules.admitConnection(pending.request(), metadata)) {
+      // This request must not wait for another attempt, which would pass for the client's retry.
+      pending
+          .respond()
+          .accept(
+              errorResponse(
+                  ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ProducerConnections.RETRY_MESSAGE));
+      return;
+    }
     TransactionResponse response;
     if (wallClockMs >= 0 && ensureNextEpochAvailable(metadata)) {
       response = rules.handleRequest(pending.request(), metadata, wallClockMs);

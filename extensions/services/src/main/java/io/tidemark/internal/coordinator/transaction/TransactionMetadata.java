@@ -56,6 +56,12 @@ final class TransactionMetadata {
    */
   private long sequenceNumber;
 
+  /**
+   * Whether a transaction may have been aborted in the current producer epoch. This is not stored,
+   * so a new coordinator assumes it.
+   */
+  private boolean mayHaveAborted = true;
+
   private TransactionState state = TransactionState.EMPTY;
 
   /** The partitions that still need a marker. */
@@ -130,6 +136,10 @@ final class TransactionMetadata {
     return sequenceNumber;
   }
 
+  boolean mayHaveAborted() {
+    return mayHaveAborted;
+  }
+
   long updatedMs() {
     return updatedMs;
   }
@@ -168,6 +178,7 @@ final class TransactionMetadata {
   void prepareEnd(boolean commit, boolean keepsEpoch) {
     transitionTo(commit ? TransactionState.PREPARE_COMMIT : TransactionState.PREPARE_ABORT);
     legacy = keepsEpoch;
+    mayHaveAborted |= !commit;
     markerIdentity = keepsEpoch ? current : current.withNextEpoch();
   }
 
@@ -208,6 +219,7 @@ final class TransactionMetadata {
       current = current.withNextEpoch();
     }
     predatesRestore = false;
+    mayHaveAborted = false;
   }
 
   /**

@@ -2,6 +2,7 @@ package io.tidemark.internal.coordinator.transaction;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.transaction.TransactionRecord.Owner;
+import io.tidemark.internal.protocol.ProducerConnections;
 import io.tidemark.internal.protocol.TransactionState;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
@@ -9,6 +10,7 @@ import io.tidemark.internal.protocol.replica.TransactionRequest.AddPartitions;
 import io.tidemark.internal.protocol.replica.TransactionRequest.EndTransaction;
 import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +31,7 @@ final class TransactionRules {
   private final TransactionMarkerSender markers;
   private final LongSupplier producerIds;
   private final int maxPartitions;
+  private final ProducerConnections connections = new ProducerConnections();
 
   TransactionRules(
       int epoch,
@@ -68,6 +71,29 @@ final class TransactionRules {
       return handleEndTransaction(end, existing, nowMs);
     }
     throw new IllegalArgumentException("unknown request " + request);
+  }
+
+  /**
+   * Returns whether a request may be passed to {@link #handleRequest}, or must first be repeated
+   * because it may come from a connection that its producer has abandoned (T16).
+   */
+  boolean admitConnection(TransactionRequest request, @Nullable TransactionMetadata existing) {
+    TransactionalProducer producer = producerOf(request);
+    if (!producer.legacy() || existing == null || !existing.isCurrent(producer)) {
+      return true;
+    }
+    if (existing.state() == TransactionState.EMPTY) {
+      // This producer epoch has had no transaction from which the request could be left over.
+      connections.confirm(producer);
+      return true;
+    }
+    if (request instanceof AddPartitions add) {
+      // A verification comes from a partition's leader, which checks its own connections.
+      return add.verifyOnly()
+          || connections.admit(producer, Set.copyOf(add.partitions()).hashCode());
+    }
+    return !(request instanceof EndTransaction end)
+        || connections.admit(producer, Boolean.hashCode(end.commit()));
   }
 
   /**
@@ -266,7 +292,8 @@ final class TransactionRules {
         transaction.current().producerId(),
         transaction.current().epoch(),
         epoch,
-        transaction.sequenceNumber());
+        transaction.sequenceNumber(),
+        transaction.mayHaveAborted());
   }
 
   private static TransactionResponse concurrentTransactionsError() {

@@ -81,6 +81,6 @@ final class SimulatedTransactions {
     return transaction == null
         ? new TransactionResponse.Failed(ErrorCode.PRODUCER_FENCED, "the transaction has ended")
         : new TransactionResponse.Accepted(
-            ErrorCode.NONE, transaction.producer.producerId(), (short) 0, 0, 0);
+            ErrorCode.NONE, transaction.producer.producerId(), (short) 0, 0, 0, false);
   }
 }

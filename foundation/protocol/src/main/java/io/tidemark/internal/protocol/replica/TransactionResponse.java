@@ -39,9 +39,16 @@ public sealed interface TransactionResponse extends ReplicaResponse {
    * The request succeeded. The producer uses this ID and epoch from now on.
    *
    * @param transaction the number of the id's latest transaction, from 1
+   * @param mayHaveAborted whether a transaction may have been aborted in this producer epoch. Only
+   *     then can a delayed batch of an earlier transaction still have the next sequence number
    */
   record Accepted(
-      ErrorCode error, long producerId, short producerEpoch, int coordinatorEpoch, long transaction)
+      ErrorCode error,
+      long producerId,
+      short producerEpoch,
+      int coordinatorEpoch,
+      long transaction,
+      boolean mayHaveAborted)
       implements TransactionResponse {}
 
   record Described(ErrorCode error, List<Description> transactions)

@@ -59,7 +59,8 @@ class TransactionCoreTest {
             /* producerId= */ 7,
             /* producerEpoch= */ (short) 0,
             /* coordinatorEpoch= */ 0,
-            /* transaction= */ 0);
+            /* transaction= */ 0,
+            /* mayHaveAborted= */ false);
 
     assertEquals(
         List.of(
