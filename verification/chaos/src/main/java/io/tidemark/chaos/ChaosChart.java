@@ -71,7 +71,7 @@ public final class ChaosChart {
     String color =
         switch (span.fault().kind().component()) {
           case PROCESS -> "#c0392b";
-          case LINK -> "#7d3c98";
+          case LINK, CLIENTS -> "#7d3c98";
           case DISK -> "#b9770e";
           case DNS, DISPATCHER, CLOCK -> "#117a65";
         };

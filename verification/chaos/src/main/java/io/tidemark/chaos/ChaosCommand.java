@@ -82,7 +82,8 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
       paramLabel = "FAULT",
       split = ",",
       description =
-          "Some of kill, restart, pause, changed-address, silent-host, cut, cut-one-way, slow-disk,"
+          "Some of kill, restart, pause, changed-address, silent-host, cut, cut-one-way,"
+              + " client-packet-loss, slow-disk,"
               + " hanging-disk, full-disk, slow-dns, blocked-dispatcher and clock-jump; or none"
               + " (default: all). The fault 'cut' is a network partition. With --core-only,"
               + " also broken-link, one-way-link and dead-node.")

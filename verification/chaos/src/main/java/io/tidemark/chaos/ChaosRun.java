@@ -108,6 +108,9 @@ public final class ChaosRun {
     settings.add("akka.extensions += \"" + ShutdownRecorder.class.getName() + "\"");
     nodes.withSettings(String.join("\n", settings));
     nodes.withHostNames(HostsFile::nameOf);
+    if (plan.upgrade() == null && plan.kinds().contains(FaultKind.CLIENT_PACKET_LOSS)) {
+      nemesis.prepareClientFaults();
+    }
   }
 
   public List<String> jvmOptions(int id) {
@@ -204,6 +207,8 @@ public final class ChaosRun {
       if (!finishEpisode(new FaultEpisode(List.of()))) {
         return false;
       }
+      // Planting takes longer than a short run, which must still get its first fault.
+      endSeconds = log.secondsAt(System.nanoTime()) + plan.seconds();
     }
     FaultSchedule schedule =
         new FaultSchedule(plan.seed(), plan.kinds(), nodes.count(), plan.seconds());

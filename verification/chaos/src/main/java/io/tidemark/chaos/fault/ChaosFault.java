@@ -23,6 +23,7 @@ public record ChaosFault(
    */
   public String label() {
     return switch (kind) {
+      case CLIENT_PACKET_LOSS -> kind.toString();
       case CUT -> "cut %s-%s".formatted(node, peer);
       case CUT_ONE_WAY -> "cut %s>%s".formatted(node, peer);
       case BROKEN_LINK -> "%s %s-%s".formatted(kind, node, peer);

@@ -13,7 +13,8 @@ import java.util.stream.Collectors;
 public record FaultEpisode(List<ChaosFault> faults) {
   /** Returns whether at most one node is faulty. A network partition counts for its first node. */
   public boolean affectsAtMostOneNode() {
-    return faults.stream().map(ChaosFault::node).distinct().count() <= 1;
+    return faults.stream().map(ChaosFault::node).distinct().count() <= 1
+        && faults.stream().noneMatch(it -> it.kind() == FaultKind.CLIENT_PACKET_LOSS);
   }
 
   public boolean hasDeadNode() {

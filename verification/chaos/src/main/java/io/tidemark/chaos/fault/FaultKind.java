@@ -14,6 +14,7 @@ public enum FaultKind {
   SILENT_HOST(Component.PROCESS),
   CUT(Component.LINK),
   CUT_ONE_WAY(Component.LINK),
+  CLIENT_PACKET_LOSS(Component.CLIENTS),
   SLOW_DISK(Component.DISK),
   HANGING_DISK(Component.DISK),
   FULL_DISK(Component.DISK),
@@ -30,6 +31,7 @@ public enum FaultKind {
   public enum Component {
     PROCESS,
     LINK,
+    CLIENTS,
     DISK,
     DNS,
     DISPATCHER,

@@ -80,6 +80,11 @@ public final class HostsFile {
     return InetAddress.getByAddress(new byte[] {127, 1, (byte) third, (byte) fourth});
   }
 
+  /** Returns the test's output directory, which contains this file. */
+  Path directory() {
+    return file.getParent();
+  }
+
   String jvmOption() {
     return "-D" + PROPERTY + "=" + file;
   }

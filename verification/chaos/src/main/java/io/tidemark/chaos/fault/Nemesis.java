@@ -40,6 +40,7 @@ public final class Nemesis {
 
   private final HostsFile hostsFile;
   private final NodeHosts hosts;
+  private final ClientNetwork clients;
 
   public Nemesis(NodeProcesses nodes, HostsFile hostsFile) {
     this.nodes = nodes;
@@ -48,7 +49,15 @@ public final class Nemesis {
       faults.put(
           id, new NodeFaults(nodes.directoryOf(id)).withNetworkFaults().withHaltOnParentExit());
     }
-    this.hosts = new NodeHosts(nodes, hostsFile, faults.values());
+    this.clients = new ClientNetwork(hostsFile.directory().resolve("clients"));
+    List<NodeFaults> agents = new ArrayList<>(faults.values());
+    agents.add(clients.faults());
+    this.hosts = new NodeHosts(nodes, hostsFile, agents);
+  }
+
+  /** Makes it possible to drop the clients' packets. Call it before any client connects. */
+  public void prepareClientFaults() throws IOException {
+    clients.loadAgent();
   }
 
   /**
@@ -98,6 +107,7 @@ public final class Nemesis {
       }
       case CUT_ONE_WAY, ONE_WAY_LINK -> blockTraffic(id, fault.peer())::run;
       case SLOW_DISK -> node.slowDisk(amount)::run;
+      case CLIENT_PACKET_LOSS -> clients.dropPackets();
       case HANGING_DISK -> node.hangDisk()::run;
       case FULL_DISK -> node.fillDisk()::run;
       case SLOW_DNS -> node.slowDns(amount)::run;

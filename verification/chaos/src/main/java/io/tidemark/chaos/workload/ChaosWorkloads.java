@@ -13,6 +13,7 @@ public final class ChaosWorkloads {
         new ConsumerGroupWorkload(),
         new KafkaClientWorkload(),
         new TransactionWorkload(),
+        new LegacyTransactionWorkload(),
         new CompactionWorkload(),
         new MachineWorkload(),
         new EntityWorkload());

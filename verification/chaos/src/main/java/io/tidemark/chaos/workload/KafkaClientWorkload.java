@@ -27,7 +27,7 @@ final class KafkaClientWorkload implements ChaosWorkload {
    * The producer's request timeout, which equals that of Tidemark's own producer. Kafka's default
    * of 30 s would hide how quickly the cluster fails over.
    */
-  private static final int REQUEST_TIMEOUT_MS = 3_000;
+  static final int REQUEST_TIMEOUT_MS = 3_000;
 
   private CheckedTopic topic;
   private KafkaProducer<String, String> producer;
@@ -42,12 +42,8 @@ final class KafkaClientWorkload implements ChaosWorkload {
 
   @Override
   public void start(ProcessCluster cluster, OperationTimeline timeline) throws Exception {
-    ((Logger) LoggerFactory.getLogger("org.apache.kafka")).setLevel(Level.ERROR);
     topic = new CheckedTopic(cluster, name());
-    String servers =
-        IntStream.rangeClosed(1, cluster.nodes().count())
-            .mapToObj(id -> cluster.nodes().hostOf(id) + ":" + cluster.nodes().kafkaPortOf(id))
-            .collect(Collectors.joining(","));
+    String servers = prepareClients(cluster);
     producer =
         new KafkaProducer<>(
             Map.of("bootstrap.servers", servers, "request.timeout.ms", REQUEST_TIMEOUT_MS),
@@ -66,6 +62,14 @@ final class KafkaClientWorkload implements ChaosWorkload {
             Duration.ofMillis(50),
             () -> IntStream.range(0, PARTITIONS).forEach(it -> write(it, timeline)));
     reader = new RepeatingTask("kafka-reader", Duration.ofMillis(50), this::read);
+  }
+
+  /** Silences the warnings of Kafka's clients, and returns their {@code bootstrap.servers}. */
+  static String prepareClients(ProcessCluster cluster) {
+    ((Logger) LoggerFactory.getLogger("org.apache.kafka")).setLevel(Level.ERROR);
+    return IntStream.rangeClosed(1, cluster.nodes().count())
+        .mapToObj(id -> cluster.nodes().hostOf(id) + ":" + cluster.nodes().kafkaPortOf(id))
+        .collect(Collectors.joining(","));
   }
 
   private void write(int partition, OperationTimeline timeline) {

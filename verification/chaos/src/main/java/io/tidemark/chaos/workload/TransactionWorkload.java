@@ -3,17 +3,12 @@ package io.tidemark.chaos.workload;
 import static io.tidemark.chaos.workload.CheckedTopic.PARTITIONS;
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
-import akka.stream.javadsl.Sink;
-import io.tidemark.client.Consumer;
 import io.tidemark.client.Producer;
 import io.tidemark.client.RecordMetadata;
-import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TransactionResult;
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -30,10 +25,10 @@ final class TransactionWorkload implements ChaosWorkload {
   private static final RuntimeException DELIBERATE_ABORT =
       new IllegalStateException("aborted on purpose");
 
+  private TransactionTopic transactions;
   private CheckedTopic topic;
   private Producer<String, String> producer;
   private RepeatingTask writer;
-  private Consumer.DrainingControl<?> reader;
   private boolean isRetry;
   private long startedAtNanos;
 
@@ -44,30 +39,15 @@ final class TransactionWorkload implements ChaosWorkload {
 
   @Override
   public void start(ProcessCluster cluster, OperationTimeline timeline) throws Exception {
-    topic = new CheckedTopic(cluster, name());
+    transactions = new TransactionTopic(cluster, name());
+    topic = transactions.topic;
     producer = Producer.create(CheckedTopic.producerSettings(cluster).withTransactionalId(name()));
     writer = new RepeatingTask(name(), Duration.ofMillis(100), () -> runTransaction(timeline));
-    reader =
-        Consumer.plainSource(
-                CheckedTopic.consumerSettings(cluster)
-                    .withGroupId(name())
-                    .withIsolationLevel(IsolationLevel.READ_COMMITTED),
-                Subscriptions.topics(name()))
-            .toMat(Sink.foreach(topic::recordDelivery), Consumer::createDrainingControl)
-            .run(cluster.system());
-  }
-
-  private int nextSequenceNumber() {
-    int sequenceNumber = 0;
-    for (int partition = 0; partition < PARTITIONS; partition++) {
-      sequenceNumber = topic.history(partition).nextSequenceNumber();
-    }
-    return sequenceNumber;
   }
 
   private synchronized void runTransaction(OperationTimeline timeline) {
     startedAtNanos = isRetry ? startedAtNanos : System.nanoTime();
-    int sequenceNumber = nextSequenceNumber();
+    int sequenceNumber = transactions.nextSequenceNumber();
     List<CompletableFuture<RecordMetadata>> sent = new ArrayList<>();
     TransactionResult result =
         producer
@@ -108,7 +88,7 @@ final class TransactionWorkload implements ChaosWorkload {
    */
   @Override
   public synchronized void plantViolations() throws Exception {
-    int sequenceNumber = nextSequenceNumber();
+    int sequenceNumber = transactions.nextSequenceNumber();
     topic.history(0).recordAbort(sequenceNumber);
     await(producer.transact(transaction -> transaction.send(topic.newRecord(0, sequenceNumber))));
   }
@@ -117,10 +97,6 @@ final class TransactionWorkload implements ChaosWorkload {
   public void stopAndCheck(ViolationLog violations) throws Exception {
     writer.stop();
     await(producer.close());
-    topic.check(violations);
-    BitSet partial = topic.partiallyStoredSequenceNumbers();
-    violations.add(
-        ViolationKind.PARTIAL, partial.cardinality(), "transaction " + partial.nextSetBit(0));
-    await(reader.drainAndShutdown());
+    transactions.stopAndCheck(violations);
   }
 }

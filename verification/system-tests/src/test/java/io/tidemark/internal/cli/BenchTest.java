@@ -89,17 +89,20 @@ class BenchTest {
   void the_chaos_command_reports_each_injected_violation_and_writes_a_chart() throws Exception {
     Path output = dir.resolve("chaos");
     // G1 is the default collector, except on a host with a single core.
+    // With this seed, the outage lasts 8 s, so that a commit request is retransmitted after its
+    // retry.
     String arguments =
         """
-        chaos --plant --seconds 1 --faults none --max-stall 1 --recovery 180 --json
+        chaos --plant --seconds 1 --faults client-packet-loss --seed 2 --max-stall 1 --recovery 180 --json
         --node-option=-XX:+UseG1GC --node-option=-Xlog:gc --output %s
         """
             .formatted(output);
     CommandLineProcess chaos = new CommandLineProcess(dir, List.of(arguments.split("\\s+")));
 
-    // Three waits, since a busy machine needs a minute or two for each part.
+    // Several waits, since a busy machine needs a minute or two for each part.
     chaos.awaitError("two owners");
     chaos.awaitError("recovered in");
+    chaos.awaitError("client-packet-loss for 8.0 s");
     assertEquals(1, chaos.awaitExit(), () -> chaos.output() + chaos.error());
     for (String fault :
         List.of(
@@ -110,6 +113,9 @@ class BenchTest {
             "kafka: duplicates",
             "transactions: unexpected",
             "transactions: partial",
+            // Only the planted record, so the retransmitted request has committed nothing.
+            "legacy: unexpected 1 (",
+            "legacy: partial 1 (",
             "compaction: stale",
             "machines: notLinearizable 1",
             "entities: overlap",

@@ -103,7 +103,8 @@ final class ConnectionRelay {
    * thread, so the timeout is short.
    */
   private void probeTarget() throws IOException {
-    if (FaultHooks.isActive(outboundBlockFault(target.getPort()))
+    if (FaultHooks.isActive(PacketLoss.FAULT)
+        || FaultHooks.isActive(outboundBlockFault(target.getPort()))
         || FaultHooks.isActive(inboundBlockFault(target.getPort()))) {
       return;
     }
@@ -134,6 +135,7 @@ final class ConnectionRelay {
         // Connect only when neither direction is blocked, because a TCP handshake needs both.
         FaultHooks.awaitFaultEnd(outboundBlockFault(target.getPort()));
         FaultHooks.awaitFaultEnd(inboundBlockFault(target.getPort()));
+        PacketLoss.awaitDelivery();
         connected = new Socket(target.getAddress(), target.getPort());
         targetSocket = connected;
       }
@@ -160,9 +162,11 @@ final class ConnectionRelay {
     try {
       for (int bytesRead; (bytesRead = from.getInputStream().read(buffer)) >= 0; ) {
         FaultHooks.awaitFaultEnd(blockingFault);
+        PacketLoss.awaitDelivery();
         to.getOutputStream().write(buffer, 0, bytesRead);
       }
       FaultHooks.awaitFaultEnd(blockingFault);
+      PacketLoss.awaitDelivery();
       to.shutdownOutput();
       if (openDirections.decrementAndGet() == 0) {
         closeBoth();

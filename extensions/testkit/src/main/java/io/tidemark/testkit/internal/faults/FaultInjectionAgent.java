@@ -50,6 +50,11 @@ public final class FaultInjectionAgent {
    * that JVM's class path.
    */
   public static String jvmOption(Path directory) {
+    return "-javaagent:" + jarIn(directory);
+  }
+
+  /** Returns the path of the agent's jar in the directory, after writing the jar if necessary. */
+  static Path jarIn(Path directory) {
     Path jar = directory.resolve(JAR).toAbsolutePath();
     try {
       if (!Files.exists(jar)) {
@@ -58,7 +63,7 @@ public final class FaultInjectionAgent {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    return "-javaagent:" + jar;
+    return jar;
   }
 
   private static void writeAgentJar(Path jar) throws IOException {
@@ -66,6 +71,7 @@ public final class FaultInjectionAgent {
     Attributes attributes = manifest.getMainAttributes();
     attributes.put(Attributes.Name.MANIFEST_VERSION, "1.0");
     attributes.putValue("Premain-Class", FaultInjectionAgent.class.getName());
+    attributes.putValue("Agent-Class", FaultInjectionAgent.class.getName());
     attributes.putValue("Boot-Class-Path", JAR);
     attributes.putValue("Can-Retransform-Classes", "true");
     String hooks = InterceptedMethod.HOOKS_CLASS + ".class";
@@ -98,6 +104,16 @@ public final class FaultInjectionAgent {
     if (faultFile != null) {
       startThread("faults", () -> pollFaults(faultFile));
     }
+  }
+
+  /** Starts the agent in a JVM that is already running. The JVM calls it. */
+  public static void agentmain(String faultFile, Instrumentation instrumentation)
+      throws ClassNotFoundException, UnmodifiableClassException {
+    if (FaultHooks.class.getClassLoader() != null) {
+      throw new IllegalStateException(
+          "FaultHooks was used before the agent was loaded, so the JDK would call another copy of it");
+    }
+    premain(faultFile, instrumentation);
   }
 
   private static void startThread(String name, Runnable task) {

@@ -95,6 +95,20 @@ public final class NodeFaults {
         FaultInjectionAgent.jvmOption(directory) + "=" + faultFile, "-Dsun.net.inetaddr.ttl=1");
   }
 
+  /** Returns the command with which {@code jcmd} loads the agent into a running JVM. */
+  public String jcmdCommand() {
+    return "JVMTI.agent_load \"%s\" \"%s\""
+        .formatted(FaultInjectionAgent.jarIn(directory), faultFile);
+  }
+
+  /**
+   * Drops the packets of all connections that the JVM opens, in both directions. The data arrives
+   * with TCP's next retransmission after the fault. It needs {@link #withNetworkFaults}.
+   */
+  public Runnable dropPackets() {
+    return startFaults(List.of(PacketLoss.FAULT), 1);
+  }
+
   /** Delays every disk flush by the given duration. */
   public Runnable slowDisk(Duration delay) {
     return startFaults(List.of(FaultHooks.FLUSH_DELAY_MS), delay.toMillis());
