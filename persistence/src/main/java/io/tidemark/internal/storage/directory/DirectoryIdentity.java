@@ -44,7 +44,7 @@ public record DirectoryIdentity(
   public static final String FILE_NAME = "meta.properties";
 
   /** The format version that this release writes and reads. */
-  static final int FORMAT_VERSION = 11;
+  static final int FORMAT_VERSION = 12;
 
   private static final String FORMAT = "format.version";
   private static final String DIRECTORY = "directory.id";

@@ -241,10 +241,10 @@ class StorageDirectoryTest {
   void meta_properties_without_a_directory_id_is_rejected_and_left_unchanged() throws IOException {
     StorageDirectory.open(path(), NONE).close();
     Path meta = path().resolve("meta.properties");
-    Files.writeString(meta, "format.version=11\n");
+    Files.writeString(meta, "format.version=12\n");
 
     assertThat(rejectionMessage(path(), NONE)).contains("directory.id");
-    assertEquals("format.version=11\n", Files.readString(meta));
+    assertEquals("format.version=12\n", Files.readString(meta));
   }
 
   @Test

@@ -118,7 +118,7 @@ class LogInspectionRunTest {
   }
 
   private static final String IDENTITY =
-      "DIR: formatVersion 11, directoryId 00000000-0000-0000-0000-000000000000, closed\n";
+      "DIR: formatVersion 12, directoryId 00000000-0000-0000-0000-000000000000, closed\n";
 
   @Test
   void log_list_prints_one_line_per_persistence_id() throws IOException {
