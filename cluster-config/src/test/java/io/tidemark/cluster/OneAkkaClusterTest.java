@@ -9,8 +9,12 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.Cluster;
 import akka.cluster.typed.ClusterSingleton;
 import akka.cluster.typed.SingletonActor;
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.cluster.internal.join.JoinGuardMailbox;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.protocol.metadata.RecognizedCluster;
 import java.nio.file.Path;
@@ -21,12 +25,14 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.slf4j.LoggerFactory;
 
 /** Node 1 is the only voter, so that a few nodes suffice for each situation. */
 @Tag("long")
@@ -39,6 +45,8 @@ class OneAkkaClusterTest {
   /** With a provider, a node's readiness includes its membership, which these tests observe. */
   private String downingProvider = "akka.cluster.sbr.SplitBrainResolverProvider";
 
+  private String downAllWhenUnstable = "on";
+
   private Tidemark start(int id) {
     var config =
         ConfigFactory.parseMap(
@@ -50,6 +58,8 @@ class OneAkkaClusterTest {
                     false,
                     "akka.cluster.downing-provider-class",
                     downingProvider,
+                    "akka.cluster.split-brain-resolver.down-all-when-unstable",
+                    downAllWhenUnstable,
                     "tidemark.broker",
                     Map.of("id", id, "storage", id == 1),
                     "tidemark.ports",
@@ -119,6 +129,32 @@ class OneAkkaClusterTest {
 
     ClusterSingleton.get(stray.system()).init(SingletonActor.of(Behaviors.ignore(), "billing"));
     await(stray.system().getWhenTerminated());
+  }
+
+  @Test
+  void a_node_with_the_resolver_joins_members_without_a_provider_only_if_it_cannot_down_them_all() {
+    String resolver = downingProvider;
+    downingProvider = "";
+    Tidemark first = startWithJoinCluster(1);
+    Awaitility.await().atMost(Duration.ofSeconds(90)).until(() -> epochAt(first) == 1);
+    downingProvider = resolver;
+    var log = new ListAppender<ILoggingEvent>();
+    log.list = new CopyOnWriteArrayList<>();
+    log.start();
+    var logger = (Logger) LoggerFactory.getLogger(JoinGuardMailbox.class);
+    logger.addAppender(log);
+
+    startWithJoinCluster(2);
+
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(90))
+        .until(() -> log.list.toString().contains("down-all-when-unstable = off"));
+    logger.detachAppender(log);
+    assertEquals(1, Cluster.get(first.system()).state().members().size());
+
+    crash(2);
+    downAllWhenUnstable = "off";
+    await(startWithJoinCluster(2).whenReady());
   }
 
   @Test

@@ -5,6 +5,9 @@ import static io.tidemark.multijvm.ConductedCluster.await;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.Cluster;
+import akka.cluster.sharding.typed.javadsl.ClusterSharding;
+import akka.cluster.sharding.typed.javadsl.Entity;
+import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.NewTopic;
@@ -21,6 +24,7 @@ import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletionException;
+import java.util.stream.IntStream;
 
 /**
  * An application that embeds a node with {@code tidemark-node.conf} and the settings in its only
@@ -72,6 +76,7 @@ final class CoreNode {
       case "dead-members" -> node.deadMembers();
       case "members" -> Cluster.get(node.system()).state().members().size();
       case "create" -> create(Integer.parseInt(command.get(1)));
+      case "shard" -> startEntity();
       case "write" -> writeToEachPartition();
       case "drain" -> await(client.admin().drainBroker(Integer.parseInt(command.get(1))));
       case "unregister" -> await(client.admin().unregisterBroker(Integer.parseInt(command.get(1))));
@@ -82,6 +87,15 @@ final class CoreNode {
   private String create(int replicas) {
     await(client.ensureTopic(NewTopic.of(TOPIC, PARTITIONS, replicas)));
     return "created";
+  }
+
+  /** Starts a shard type of plain Akka, whose coordinator then runs on the oldest member. */
+  private String startEntity() {
+    EntityTypeKey<String> type = EntityTypeKey.create(String.class, "Cart");
+    ClusterSharding sharding = ClusterSharding.get(node.system());
+    sharding.init(Entity.of(type, entity -> Behaviors.ignore()));
+    IntStream.range(0, 10).forEach(id -> sharding.entityRefFor(type, "cart-" + id).tell("tea"));
+    return "started";
   }
 
   private String writeToEachPartition() {

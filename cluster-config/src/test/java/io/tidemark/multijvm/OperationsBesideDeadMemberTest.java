@@ -35,6 +35,21 @@ class OperationsBesideDeadMemberTest {
   }
 
   @Test
+  void nodes_with_a_shard_coordinator_stop_beside_a_dead_member_without_a_timeout()
+      throws IOException {
+    try (CoreNodes nodes = new CoreNodes(3, "")) {
+      for (int id = 1; id <= 3; id++) {
+        nodes.awaitResponse(id, "shard", "started");
+      }
+      nodes.kill(3);
+      nodes.awaitResponse(1, "dead-members", "[" + nodes.address(3) + "]");
+
+      assertThat(nodes.stop(1)).doesNotContain("[cluster-exiting] " + PHASE_TIMEOUT);
+      assertThat(nodes.stop(2)).doesNotContain("[cluster-exiting] " + PHASE_TIMEOUT);
+    }
+  }
+
+  @Test
   void a_node_that_restarts_below_the_minimum_number_of_members_is_ready_and_writes()
       throws IOException {
     try (CoreNodes nodes = new CoreNodes(3, "akka.cluster.min-nr-of-members = 3")) {

@@ -55,7 +55,11 @@ class QuarantineTest {
       Address address = kit.node(member).address();
       Cluster.get(kit.node(operatorsNode)).down(address);
     }
-    awaitCondition(() -> memberCount(operatorsNode) == 3 - members.size());
+    // Artery itself notifies a removed member only during the first five seconds.
+    await()
+        .during(Duration.ofSeconds(6))
+        .atMost(Duration.ofSeconds(90))
+        .until(() -> memberCount(operatorsNode) == 3 - members.size());
   }
 
   private void assertOnlyNode3RestartsAfterHealing() {

@@ -1,12 +1,11 @@
 package io.tidemark.cluster.internal.join;
 
+import akka.actor.ActorRef;
 import akka.actor.Address;
 import akka.actor.AddressFromURIString;
 import akka.actor.CoordinatedShutdown;
-import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
-import akka.actor.typed.eventstream.EventStream;
 import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
@@ -16,7 +15,6 @@ import akka.cluster.Cluster;
 import akka.cluster.ClusterEvent.CurrentClusterState;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
-import akka.remote.artery.ThisActorSystemQuarantinedEvent;
 import com.typesafe.config.Config;
 import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.NodeAddresses;
@@ -51,7 +49,7 @@ import org.slf4j.Logger;
  * <p>It shuts the node down in two cases, which only a restart can end: the quorum has excluded a
  * node whose application needs the membership, or a quarantine has locked the node out.
  */
-final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> {
+final class ClusterJoinActor extends AbstractBehavior<Object> {
   static final String NAME = "tidemark-join";
 
   private static final Duration NEWCOMER_INTERVAL = Duration.ofMillis(50);
@@ -68,11 +66,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> 
    */
   private static final Duration DOWNING_MARGIN = Duration.ofSeconds(7);
 
-  sealed interface Command {}
-
-  private record Check() implements Command {}
-
-  private record QuarantinedBy(Address peer) implements Command {}
+  private record Check() {}
 
   /**
    * The parts of the node that this actor uses.
@@ -88,7 +82,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> 
       Supplier<Optional<Runnable>> restartNode) {}
 
   private final Logger log = EscapingLogger.of(ClusterJoinActor.class);
-  private final TimerScheduler<Command> timers;
+  private final TimerScheduler<Object> timers;
   private final NodeContext node;
   private final ActorSystem<?> system;
   private final Cluster cluster;
@@ -100,7 +94,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> 
   private boolean isRestarting;
 
   private ClusterJoinActor(
-      ActorContext<Command> context, TimerScheduler<Command> timers, NodeContext node) {
+      ActorContext<Object> context, TimerScheduler<Object> timers, NodeContext node) {
     super(context);
     this.timers = timers;
     this.node = node;
@@ -119,16 +113,9 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> 
             downingTime.toNanos(),
             cluster.getSelfRoles().contains(HostSettingsCheck.FAILOVER_ROLE));
     this.core = new ClusterJoinCore(setup);
-    ActorRef<ThisActorSystemQuarantinedEvent> adapter =
-        context.messageAdapter(
-            ThisActorSystemQuarantinedEvent.class,
-            event -> new QuarantinedBy(event.remoteAddress().address()));
-    system
-        .eventStream()
-        .tell(new EventStream.Subscribe<>(ThisActorSystemQuarantinedEvent.class, adapter));
   }
 
-  static Behavior<Command> create(NodeContext node) {
+  static Behavior<Object> create(NodeContext node) {
     return Behaviors.setup(
         context ->
             Behaviors.withTimers(
@@ -139,15 +126,16 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> 
   }
 
   @Override
-  public Receive<Command> createReceive() {
+  public Receive<Object> createReceive() {
     return newReceiveBuilder()
         .onMessage(Check.class, this::onCheck)
-        .onMessage(QuarantinedBy.class, this::onQuarantined)
+        .onMessage(String.class, this::onQuarantineNotice)
         .build();
   }
 
-  private Behavior<Command> onQuarantined(QuarantinedBy notice) {
-    quarantine.recordQuarantine(List.of(NodeAddresses.hostPort(notice.peer())), System.nanoTime());
+  /** Handles the notice of the peer at this {@code host:port}, which has quarantined this node. */
+  private Behavior<Object> onQuarantineNotice(String peer) {
+    quarantine.recordQuarantine(List.of(peer), System.nanoTime());
     return this;
   }
 
@@ -155,7 +143,7 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> 
    * Lets the core compare the metadata with Akka's membership, executes the resulting effects, and
    * schedules the next check.
    */
-  private Behavior<Command> onCheck(Check check) {
+  private Behavior<Object> onCheck(Check check) {
     MetadataImage metadata = node.broker().image();
     View view = readView();
     // During a shutdown, all members disappear from the view, and a restart is not wanted. This is
@@ -180,7 +168,15 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> 
   }
 
   private void restartIfNecessary(MetadataImage metadata, long nowNanos) {
-    quarantine.recordQuarantine(findRunningButQuarantinedPeers(metadata), nowNanos);
+    List<String> quarantinedPeers = findRunningButQuarantinedPeers(metadata);
+    quarantine.recordQuarantine(quarantinedPeers, nowNanos);
+    // Artery does not tell a removed member of its quarantine, but it lets actor selections pass.
+    for (String peer : quarantinedPeers) {
+      system
+          .classicSystem()
+          .actorSelection(addressOf(peer) + "/system/" + NAME)
+          .tell(setup.address(), ActorRef.noSender());
+    }
     List<String> lockedOutBy =
         quarantine.findLockout(!node.metadata().isControllerSilent(), nowNanos);
     if (!lockedOutBy.isEmpty()) {
@@ -195,7 +191,6 @@ final class ClusterJoinActor extends AbstractBehavior<ClusterJoinActor.Command> 
     }
   }
 
-  /** Returns the running peers that this node has quarantined, which therefore send no notice. */
   private List<String> findRunningButQuarantinedPeers(MetadataImage metadata) {
     return metadata.brokers().values().stream()
         .filter(it -> node.peers().isAlive(it.id()))

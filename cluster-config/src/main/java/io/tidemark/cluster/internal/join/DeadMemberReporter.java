@@ -72,7 +72,7 @@ final class DeadMemberReporter {
     if (hasProvider) {
       LOG.warn(
           "The member at {} is unreachable, but has not been downed, so its singletons and shards do"
-              + " not move. Only Akka's leader downs members: check that all members have the same"
+              + " not move. Only Akka's leader resolves a failure: check that all members have the same"
               + " akka.cluster.downing-provider-class",
           address);
     } else if (hasClusterActors.getAsBoolean()) {

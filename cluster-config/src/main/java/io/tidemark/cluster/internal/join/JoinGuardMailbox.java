@@ -43,8 +43,8 @@ import scala.Option;
  * Cluster Bootstrap and Tidemark's own automatic joining alike. The identity is requested with an
  * {@link Identify} message, so that members without Tidemark can respond and join too.
  *
- * <p>A request that passes this check then waits until all running members can reach the joining
- * node ({@link JoinAdmission}).
+ * <p>A request that passes this check must also pass {@link DowningCompatibility}, and then waits
+ * until all running members can reach the joining node ({@link JoinAdmission}).
  */
 public final class JoinGuardMailbox
     implements MailboxType, ProducesMessageQueue<UnboundedMailbox.MessageQueue> {
@@ -52,6 +52,7 @@ public final class JoinGuardMailbox
       Set.of(
           "akka.cluster.InternalClusterAction$InitJoin", "akka.cluster.InternalClusterAction$Join");
   private static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(10);
+  private static final String REJECTED = "rejected";
   private static final int MAX_PENDING_CHECKS = 1_000;
 
   /**
@@ -80,6 +81,9 @@ public final class JoinGuardMailbox
           guard.handleIdentityRequest(memberIdentity, envelope.sender());
         } else if (message instanceof Identify it && JoinAdmission.isReachabilityRequest(it)) {
           guard.admission.handleReachabilityRequest(it, envelope.sender());
+        } else if (message instanceof Identify it
+            && DowningCompatibility.fromRequest(it).isPresent()) {
+          guard.handleDowningRequest(it, envelope.sender());
         } else if (JOIN_MESSAGE_CLASSES.contains(message.getClass().getName())
             && envelope.sender().path().address().hasGlobalScope()) {
           guard.deliverAfterIdentityCheck(daemon, envelope);
@@ -97,10 +101,12 @@ public final class JoinGuardMailbox
     private final long startedAtNanos = System.nanoTime();
     private final ActorSystem system;
     private final JoinAdmission admission;
+    private final DowningCompatibility downing;
 
     Guard(ActorSystem system) {
       this.system = system;
       this.admission = new JoinAdmission(system);
+      this.downing = DowningCompatibility.of(system.settings().config());
     }
 
     /**
@@ -130,7 +136,14 @@ public final class JoinGuardMailbox
     private CompletionStage<Void> deliver(ActorRef daemon, Envelope join, String joinerPath) {
       Runnable deliver = () -> daemon.tell(new Admitted(join), join.sender());
       if (join.message() instanceof InternalClusterAction.Join request) {
-        return admission.admit(request.node(), joinerPath, deliver);
+        return ForeignStages.detachInline(
+                Patterns.ask(
+                    system.actorSelection(joinerPath), downing.toRequest(), RESPONSE_TIMEOUT))
+            .thenCompose(
+                response ->
+                    REJECTED.equals(response)
+                        ? CompletableFuture.completedFuture(null)
+                        : admission.admit(request.node(), joinerPath, deliver));
       }
       // InitJoin must not wait, because a first seed node without a response forms its own cluster.
       deliver.run();
@@ -165,11 +178,18 @@ public final class JoinGuardMailbox
             Object response =
                 identityCheck
                     .<Object>map(
-                        it -> accepts(it, memberIdentity, true) ? it.self().encode() : "rejected")
+                        it -> accepts(it, memberIdentity, true) ? it.self().encode() : REJECTED)
                     .orElseGet(NodeIdentity.UNKNOWN::encode);
             replyTo.tell(response, ActorRef.noSender());
             return CompletableFuture.completedFuture(null);
           });
+    }
+
+    void handleDowningRequest(Identify request, ActorRef replyTo) {
+      Optional<String> conflict =
+          DowningCompatibility.fromRequest(request).flatMap(downing::findConflictWith);
+      conflict.ifPresent(reason -> log.warn(() -> reason));
+      replyTo.tell(conflict.isPresent() ? REJECTED : "", ActorRef.noSender());
     }
 
     /**

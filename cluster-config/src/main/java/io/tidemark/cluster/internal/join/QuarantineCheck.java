@@ -21,7 +21,7 @@ final class QuarantineCheck {
   /** Longer than an election takes, and than a removed peer needs to shut down. */
   static final long LOCKOUT_NANOS = SECONDS.toNanos(10);
 
-  /** A peer repeats its notice in response to this node's messages, several times within this. */
+  /** A peer repeats its notice several times within this time. */
   private static final long NOTICE_NANOS = SECONDS.toNanos(5);
 
   /** When each peer, by {@code host:port}, has last shown a quarantine between it and this node. */

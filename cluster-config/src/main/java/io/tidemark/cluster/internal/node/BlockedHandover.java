@@ -56,7 +56,11 @@ record BlockedHandover(ActorSystem<?> system, BooleanSupplier isGraceful) {
     }
     Cluster cluster = Cluster.get(system);
     Runnable leaveAlone =
-        () -> entities.stopSingletons().thenRun(() -> cluster.down(cluster.selfAddress()));
+        () ->
+            entities
+                .stopSingletons()
+                .thenRun(entities::stopCoordinators)
+                .thenRun(() -> cluster.down(cluster.selfAddress()));
     // Akka also completes no leave while a running member is unreachable for another one.
     Set<Member> unreachable = cluster.state().getUnreachable();
     if (isCausedBy(

@@ -136,6 +136,18 @@ record LocalEntities(ActorSystem<?> system) {
     return whenTerminated(singletons);
   }
 
+  /**
+   * Stops the shard coordinators abruptly. Akka would wait until a coordinator has stored its state
+   * on all members, which a dead member prevents.
+   */
+  void stopCoordinators() {
+    childrenOf(Cluster.get(system).system().provider().systemGuardian()).stream()
+        .filter(it -> hasActorClass(it, ClusterShardingGuardian.class))
+        .flatMap(guardian -> childrenOf(guardian).stream())
+        .filter(it -> hasActorClass(it, ClusterSingletonManager.class))
+        .forEach(system.classicSystem()::stop);
+  }
+
   private Stream<ActorRef> singletonManagers() {
     return singletonManagersBelow(Cluster.get(system).system().provider().rootGuardian());
   }
@@ -145,11 +157,10 @@ record LocalEntities(ActorSystem<?> system) {
    * the shard coordinators, because the coordinators must keep running.
    */
   private static Stream<ActorRef> singletonManagersBelow(ActorRef root) {
-    if (!(root instanceof ActorRefWithCell parent)
-        || hasActorClass(parent, ClusterShardingGuardian.class)) {
+    if (hasActorClass(root, ClusterShardingGuardian.class)) {
       return Stream.empty();
     }
-    return hasActorClass(parent, ClusterSingletonManager.class)
+    return hasActorClass(root, ClusterSingletonManager.class)
         ? Stream.of(root)
         : childrenOf(root).stream().flatMap(LocalEntities::singletonManagersBelow);
   }
@@ -159,8 +170,9 @@ record LocalEntities(ActorSystem<?> system) {
     return childrenOf(manager).stream().filter(it -> !it.path().name().startsWith("$")).findAny();
   }
 
-  private static boolean hasActorClass(ActorRefWithCell actor, Class<?> type) {
-    return type.isAssignableFrom(actor.underlying().props().actorClass());
+  private static boolean hasActorClass(ActorRef actor, Class<?> type) {
+    return actor instanceof ActorRefWithCell local
+        && type.isAssignableFrom(local.underlying().props().actorClass());
   }
 
   private CompletableFuture<Void> whenTerminated(List<ActorRef> actors) {
