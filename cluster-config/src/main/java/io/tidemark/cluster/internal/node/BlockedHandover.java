@@ -10,6 +10,7 @@ import io.tidemark.cluster.internal.DowningCheck;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
@@ -32,6 +33,9 @@ record BlockedHandover(ActorSystem<?> system, BooleanSupplier isGraceful) {
   private static final String SHARDS_PHASE =
       CoordinatedShutdown.PhaseClusterShardingShutdownRegion();
   private static final String SINGLETONS_PHASE = CoordinatedShutdown.PhaseClusterExiting();
+
+  /** The time in which the shard coordinators can answer Akka's own tasks of that phase. */
+  private static final long COORDINATOR_STOP_MILLIS = 1_000;
 
   /** Returns whether Akka would wait for one of these dead members, because it has not exited. */
   static boolean isCausedBy(List<Member> deadMembers) {
@@ -59,8 +63,8 @@ record BlockedHandover(ActorSystem<?> system, BooleanSupplier isGraceful) {
         () ->
             entities
                 .stopSingletons()
-                .thenRun(entities::stopCoordinators)
-                .thenRun(() -> cluster.down(cluster.selfAddress()));
+                .thenRun(() -> cluster.down(cluster.selfAddress()))
+                .thenRunAsync(entities::stopCoordinators, after(COORDINATOR_STOP_MILLIS));
     // Akka also completes no leave while a running member is unreachable for another one.
     Set<Member> unreachable = cluster.state().getUnreachable();
     if (isCausedBy(
@@ -88,13 +92,17 @@ record BlockedHandover(ActorSystem<?> system, BooleanSupplier isGraceful) {
    */
   private void stepInLater(String phase, Runnable stopActors) {
     long delayMillis = CoordinatedShutdown.get(system).timeout(phase).toMillis() / 3;
-    CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS, Runnable::run)
+    after(delayMillis)
         .execute(
             () -> {
               if (isGraceful.getAsBoolean()) {
                 stopActors.run();
               }
             });
+  }
+
+  private static Executor after(long delayMillis) {
+    return CompletableFuture.delayedExecutor(delayMillis, TimeUnit.MILLISECONDS, Runnable::run);
   }
 
   private void runIfMemberIsDead(Runnable stopActors) {
