@@ -18,8 +18,9 @@ import java.util.stream.Collectors;
  * majority was available. This class is thread-safe.
  *
  * <p>A majority is available while two nodes have started their actor systems, have no fault, and
- * are not separated by a network partition. It does not matter whether Tidemark considers them
- * ready, because a node that is slow to return to service is what the meter has to reveal.
+ * are separated neither from each other nor from the clients. It does not matter whether Tidemark
+ * considers them ready, because a node that is slow to return to service is what the meter has to
+ * reveal.
  */
 final class WriteStallMeter {
   /**
@@ -93,6 +94,8 @@ final class WriteStallMeter {
     for (ChaosFault fault : activeFaults) {
       if (fault.kind().component() == FaultKind.Component.LINK) {
         separatedPairs.add(Set.of(fault.node(), fault.peer()));
+      } else if (fault.kind().component() == FaultKind.Component.CLIENTS) {
+        return false;
       } else {
         healthy.remove(fault.node());
       }
