@@ -224,6 +224,8 @@ public final class ArchiveChecker implements Workload {
       checkUploadedTo(replica, it.startOffset());
     } else if (event instanceof LogEvent.BatchesCompacted it
         && it.completedRange() != null
+        // The event has no effect if a restart of the log has abandoned its pass.
+        && replica.log.state().compaction().runningPass() != null
         && !partition.mayCompactAhead
         && !partition.mayDeleteAhead
         && !sim.invariants.partition(replica.partition).wasUnclean()) {
