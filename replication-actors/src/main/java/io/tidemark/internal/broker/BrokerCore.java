@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker;
 
+import java.util.HashMap;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -109,6 +110,9 @@ public final class BrokerCore {
 
   /** The replicas being removed whose logs may be the last copy of committed records. */
   private final Set<PartitionId> logsToKeep = new HashSet<>();
+
+  /** For each removal that had to wait for a leader, the leader epoch in which that wait began. */
+  private final Map<PartitionId, Integer> leaderlessSinceEpoch = new HashMap<>();
 
   /** The latest committed cluster metadata that this broker has received. */
   private MetadataImage image = MetadataImage.EMPTY;
@@ -272,11 +276,29 @@ public final class BrokerCore {
     for (PartitionId partition : views.pollRemovals(image, brokerEpoch(), nowNanos)) {
       if (views.isErasing(partition)) {
         effects.add(new BrokerEffect.EraseLog(partition, logsToKeep.contains(partition)));
-      } else {
+      } else if (!postponeRemoval(partition, effects)) {
         effects.add(new BrokerEffect.RemoveReplica(partition));
       }
     }
     sendViews(nowNanos, effects);
+  }
+
+  /**
+   * Returns whether a replica must stay because its partition has no leader. If this broker was down
+   * when the replica was removed, the other copies may have been lost since. A forced recovery is
+   * not awaited, because it saves the log in any case.
+   */
+  private boolean postponeRemoval(PartitionId partition, List<BrokerEffect> effects) {
+    PartitionState state = image.partition(partition);
+    if (state == null || state.leader() != PartitionState.NO_LEADER || state.uncleanEpoch() > state.leaderEpoch()) {
+      return false;
+    }
+    if (leaderlessSinceEpoch.putIfAbsent(partition, state.leaderEpoch()) == null) {
+      String message =
+          "Broker %s is no longer a replica of %s, but keeps its log while the partition has no leader";
+      effects.add(Report.info(message.formatted(brokerId(), nameOf(partition))));
+    }
+    return true;
   }
 
   /** Sends a replica its leader, ISR and settings if they have changed or are still unconfirmed. */
@@ -309,9 +331,12 @@ public final class BrokerCore {
       return;
     }
     PartitionState state = image.partition(partition);
-    // The metadata of a forced recovery may predate the reassignment that moved the partition here.
-    boolean awaitsRecovery = state != null && state.uncleanEpoch() > state.leaderEpoch();
-    if (awaitsRecovery || (removed.wasAheadOfLeader() && !image.isDeleted(partition))) {
+    Integer waitedSince = leaderlessSinceEpoch.remove(partition);
+    // The new leader may lack records if it comes from an unclean election, or from a forced
+    // recovery whose metadata predates the reassignment that moved the partition here.
+    boolean mayLackRecords =
+        state != null && state.uncleanEpoch() > (waitedSince == null ? state.leaderEpoch() : waitedSince);
+    if (mayLackRecords || (removed.wasAheadOfLeader() && !image.isDeleted(partition))) {
       logsToKeep.add(partition);
       String message =
           "The replica of %s was removed from broker %s, but may have committed records that the remaining replicas lack. The broker moves its log to the folder 'kept' in its storage directory, and never deletes it";
