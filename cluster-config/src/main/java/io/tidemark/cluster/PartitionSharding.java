@@ -9,6 +9,7 @@ import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.cluster.sharding.typed.javadsl.EntityRef;
 import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.cluster.internal.sharding.actor.PartitionActorBackoff;
 import io.tidemark.cluster.internal.sharding.actor.PartitionShardType;
 import io.tidemark.cluster.internal.sharding.actor.ShardedTopic;
 import java.util.function.Function;
@@ -64,8 +65,10 @@ public final class PartitionSharding {
 
   /**
    * Starts one actor for each partition, including partitions that are added later. An actor is
-   * never passivated for being idle, and is started again within seconds if it stops. Use {@link
-   * #entityRefFor} to send it messages.
+   * never passivated for being idle, and is started again within seconds if it stops. If it keeps
+   * failing, the delay doubles from 1 s up to 30 s, and it gets no messages meanwhile. Use {@link
+   * #entityRefFor} to send it messages, and {@link io.tidemark.client.ActorConsumer} to let it read
+   * its partition.
    *
    * @param createBehavior returns the behavior of a partition's actor
    */
@@ -85,13 +88,17 @@ public final class PartitionSharding {
       EntityTypeKey<M> typeKey,
       Function<TopicPartition, Behavior<M>> createBehavior,
       UnaryOperator<Entity<M, ShardingEnvelope<M>>> configure) {
+    var actors = new PartitionActorBackoff<>(typeKey.name(), createBehavior);
     Entity<M, ShardingEnvelope<M>> entity =
-        Entity.of(
-            typeKey,
-            context ->
-                createBehavior.apply(
-                    new TopicPartition(topic.name(), Integer.parseInt(context.getEntityId()))));
-    PartitionShardType.perPartition(topic).init(configure.apply(entity));
+        configure.apply(
+            Entity.of(
+                typeKey,
+                context ->
+                    actors.create(
+                        new TopicPartition(
+                            topic.name(), Integer.parseInt(context.getEntityId())))));
+    actors.setStopMessage(entity.stopMessage());
+    PartitionShardType.perPartition(topic).init(entity);
   }
 
   /**
@@ -124,10 +131,13 @@ public final class PartitionSharding {
 
   /**
    * Returns the partition to which a producer with {@code Serializer.string()} sends a key. It uses
-   * the topic's current number of partitions, or the number passed to {@link #of} if this member
-   * does not know the topic.
+   * the topic's current number of partitions, or the number passed to {@link #of} while the topic
+   * does not exist. Adding partitions moves most keys, whose earlier records stay where they are.
+   *
+   * @throws IllegalStateException if this member runs no node, or its node has not been accepted by
+   *     the controller yet. It could then give another answer than the other members
    */
   public int partitionOf(String key) {
-    return PartitionShardType.partitionOf(key, topic.currentPartitions());
+    return PartitionShardType.partitionOf(key, topic.requireCurrentPartitions());
   }
 }

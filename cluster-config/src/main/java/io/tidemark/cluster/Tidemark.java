@@ -15,6 +15,7 @@ import io.tidemark.cluster.internal.HostSettingsCheck;
 import io.tidemark.cluster.internal.TidemarkSettings;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.cluster.internal.node.NodeFailed;
+import io.tidemark.cluster.internal.sharding.actor.StandInCoordinators;
 import io.tidemark.common.NodeFailure;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ForeignStages;
@@ -49,7 +50,9 @@ public final class Tidemark implements Extension {
 
   private static Tidemark createExtension(ActorSystem<?> system) {
     try {
-      return new Tidemark(Node.start(system));
+      Node node = Node.start(system);
+      StandInCoordinators.start(system);
+      return new Tidemark(node);
     } catch (RuntimeException | Error e) {
       // Otherwise the actor system could join the Akka cluster without a working node, and the
       // other nodes would rely on it.

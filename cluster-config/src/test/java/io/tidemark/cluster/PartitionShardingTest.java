@@ -2,15 +2,18 @@ package io.tidemark.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.actor.ActorRef;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.cluster.Cluster;
 import akka.cluster.sharding.ShardCoordinator.ShardAllocationStrategy;
 import akka.cluster.sharding.typed.ClusterShardingSettings;
 import akka.cluster.sharding.typed.HashCodeMessageExtractor;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding;
+import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.NewTopic;
@@ -27,6 +30,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -34,7 +39,9 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
@@ -116,6 +123,70 @@ class PartitionShardingTest {
         .tell(RunningActors.FAIL);
     eventually(() -> assertThat(actors.starts()).containsEntry("orders-0", starts + 1));
     assertThat(actors.running()).isEqualTo(expected);
+  }
+
+  @Test
+  void an_actor_that_keeps_failing_starts_with_a_growing_delay_and_the_log_names_its_partition() {
+    createTopic("refunds", 1);
+    var type = EntityTypeKey.create(String.class, "refunds");
+    List<Long> startNanos = new CopyOnWriteArrayList<>();
+    AtomicBoolean isFailing = new AtomicBoolean(true);
+
+    onEachNode(
+        "refunds",
+        1,
+        it ->
+            it.initPerPartition(
+                type,
+                partition -> {
+                  startNanos.add(System.nanoTime());
+                  if (isFailing.get()) {
+                    throw new IllegalStateException("This failure is part of the test");
+                  }
+                  return Behaviors.ignore();
+                }));
+    eventually(
+        () -> {
+          // Not even a message may start the actor early.
+          PartitionSharding.of(NODES.get(0), "refunds", 1).entityRefFor(type, 0).tell("hello");
+          assertThat(log.lines())
+              .contains(
+                  "The actor 'refunds' of the partition refunds-0 has failed, and starts again in 4 s");
+        });
+    isFailing.set(false);
+
+    eventually(() -> assertThat(startNanos).hasSizeGreaterThan(3));
+    assertThat(Duration.ofNanos(startNanos.get(3) - startNanos.get(0)))
+        .isGreaterThanOrEqualTo(Duration.ofSeconds(7));
+  }
+
+  @Test
+  void actors_run_although_only_the_youngest_node_has_started_their_type() {
+    createTopic("returns", 1, 2, 3);
+    var actors = new RunningActors("returns");
+    ActorSystem<Void> youngest =
+        Collections.max(NODES, Comparator.comparing(it -> Cluster.get(it).selfMember().upNumber()));
+
+    PartitionSharding.of(youngest, "returns", 3)
+        .initPerPartition(actors.type, actors::createForPartition);
+    eventually(() -> assertThat(actors.running()).hasSize(3));
+
+    onEachNode("returns", 3, it -> it.initPerPartition(actors.type, actors::createForPartition));
+    Map<String, Location> expected =
+        Map.of("returns-0", on(1, "0"), "returns-1", on(2, "1"), "returns-2", on(3, "2"));
+    eventually(() -> assertThat(actors.running()).isEqualTo(expected));
+  }
+
+  @Test
+  void a_member_without_a_node_refuses_to_compute_the_partition_of_a_key() {
+    ActorSystem<Void> frontEnd = ActorSystem.create(Behaviors.empty(), "shop");
+    try {
+      assertThatThrownBy(() -> PartitionSharding.of(frontEnd, "orders", 3).partitionOf("anna"))
+          .isInstanceOf(IllegalStateException.class)
+          .hasMessageContaining("Run a Tidemark node on it");
+    } finally {
+      frontEnd.terminate();
+    }
   }
 
   @Test

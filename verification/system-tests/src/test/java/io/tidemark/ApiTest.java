@@ -46,8 +46,8 @@ class ApiTest {
       Acl Backup BackupProgress CommittableMessage Consumer.DrainingControl ConsumerEvent.Assigned
       ConsumerEvent.Lost ConsumerEvent.OutOfRange ConsumerEvent.Revoked ConsumerEvent.Truncated
       ConsumerRecord Header NewTopic
-      ProducerBehavior.Failed ProducerBehavior.Flush
-      ProducerBehavior.Send ProducerBehavior.Sent ProducerMessage ProducerMessage.Result
+      PartitionEvent.CaughtUp PartitionEvent.PositionLost PartitionEvent.Received
+      ProducerMessage ProducerMessage.Result
       ProducerRecord StartPosition.At StartPosition.Earliest StartPosition.Latest
       StartPosition.Since StartPosition.Uncommitted Subscription.Assignment Subscription.Topics
       TableChange TopicPartition TransactionResult.Aborted TransactionResult.Committed

@@ -4,7 +4,7 @@ import akka.actor.typed.{ActorRef, ActorSystem, Behavior}
 import akka.cluster.sharding.typed.ShardingEnvelope
 import akka.cluster.sharding.typed.scaladsl.{ClusterSharding, Entity, EntityRef, EntityTypeKey}
 import io.tidemark.client
-import io.tidemark.cluster.internal.sharding.actor.{PartitionShardType, ShardedTopic}
+import io.tidemark.cluster.internal.sharding.actor.{PartitionActorBackoff, PartitionShardType, ShardedTopic}
 import scala.jdk.OptionConverters._
 
 /**
@@ -21,8 +21,10 @@ final class PartitionSharding private (topic: ShardedTopic) {
       typeKey: EntityTypeKey[M],
       configure: Entity[M, ShardingEnvelope[M]] => Entity[M, ShardingEnvelope[M]])(
       createBehavior: client.TopicPartition => Behavior[M]): Unit = {
-    val entity = Entity(typeKey)(context => createBehavior(new client.TopicPartition(topic.name, context.entityId.toInt)))
-    val _ = PartitionSharding.init(topic.system, configure(entity), PartitionShardType.perPartition(topic))
+    val actors = new PartitionActorBackoff[M](typeKey.name, partition => createBehavior(partition))
+    val entity = configure(Entity(typeKey)(context => actors.create(new client.TopicPartition(topic.name, context.entityId.toInt))))
+    actors.setStopMessage(entity.stopMessage.toJava)
+    val _ = PartitionSharding.init(topic.system, entity, PartitionShardType.perPartition(topic))
   }
 
   /** Starts one actor for each partition with the default options, and keeps it running. */
@@ -38,7 +40,7 @@ final class PartitionSharding private (topic: ShardedTopic) {
     ClusterSharding(topic.system).entityRefFor(typeKey, topic.entityIdOf(partition))
 
   /** Returns the partition to which a producer with the string serializer sends a key. */
-  def partitionOf(key: String): Int = PartitionShardType.partitionOf(key, topic.currentPartitions())
+  def partitionOf(key: String): Int = PartitionShardType.partitionOf(key, topic.requireCurrentPartitions())
 }
 
 object PartitionSharding {
@@ -53,10 +55,11 @@ object PartitionSharding {
       shardType: PartitionShardType): ActorRef[ShardingEnvelope[M]] = {
     val typeName = entity.typeKey.name
     PartitionShardType.requireNoOwnPlacement(typeName, entity.messageExtractor.isDefined || entity.allocationStrategy.isDefined)
+    val settings = shardType.settings(entity.settings.toJava)
     val placed = entity
-      .withSettings(shardType.settings(entity.settings.toJava))
+      .withSettings(settings)
       .withAllocationStrategy(shardType.allocationStrategy(typeName))
       .withMessageExtractor(shardType.messageExtractor[M]())
-    shardType.start[ShardingEnvelope[M]](typeName, () => ClusterSharding(system).init(placed))
+    shardType.start[ShardingEnvelope[M]](typeName, settings, () => ClusterSharding(system).init(placed))
   }
 }

@@ -134,8 +134,8 @@ package object scaladsl {
    */
   object Subscriptions {
     def topics(names: String*): Subscription = client.Subscriptions.topics(names.toSet.asJava)
-    def assignmentWithOffset(offsets: Map[TopicPartition, Long]): Subscription =
-      client.Subscriptions.assignmentWithOffset(offsets.transform((_, it) => Long.box(it)).asJava)
+    def assignment(starts: Map[TopicPartition, client.StartPosition]): Subscription =
+      client.Subscriptions.assignment(starts.asJava)
     def assignmentOffsetsForTimes(times: Map[TopicPartition, Instant]): Subscription =
       client.Subscriptions.assignmentOffsetsForTimes(times.asJava)
     def assignmentFromEarliest(partitions: TopicPartition*): Subscription =

@@ -23,6 +23,7 @@ import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.ConsumerSettings.BadRecords;
 import io.tidemark.client.GroupDescription;
 import io.tidemark.client.GroupDescription.Progress;
+import io.tidemark.client.StartPosition;
 import io.tidemark.client.Subscription;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TopicException;
@@ -267,7 +268,8 @@ class ConsumerGroupClusterTest {
     await(records.write(10));
     TopicPartition partition = new TopicPartition(topic, 0);
 
-    assertEquals(List.of(4, 5), read(Subscriptions.assignmentWithOffset(partition, 4)));
+    assertEquals(
+        List.of(4, 5), read(Subscriptions.assignment(partition, new StartPosition.At(4, -1))));
     assertEquals(List.of(0, 1), read(Subscriptions.assignmentFromEarliest(partition)));
     assertEquals(
         List.of(0, 1),

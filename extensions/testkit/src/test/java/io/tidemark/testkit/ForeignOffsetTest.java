@@ -48,7 +48,8 @@ class ForeignOffsetTest {
       var failing = firstOffsetRead(cluster, OffsetReset.FAIL);
       var assigned = firstOffsetReadWithManualAssignment(cluster);
 
-      assertThat(await(assigned)).isZero();
+      assertThatThrownBy(() -> await(assigned))
+          .hasStackTraceContaining("comes from another cluster");
       assertThat(await(earliest)).isZero();
       assertCommitted(cluster, OffsetReset.EARLIEST, 1);
       assertThatThrownBy(() -> await(failing))

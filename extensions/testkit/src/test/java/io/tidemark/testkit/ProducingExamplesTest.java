@@ -3,20 +3,23 @@ package io.tidemark.testkit;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertInstanceOf;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
 import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.AskPattern;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.pattern.StatusReply;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.BufferExhaustedException;
 import io.tidemark.client.Producer;
-import io.tidemark.client.ProducerBehavior;
 import io.tidemark.client.ProducerException;
 import io.tidemark.client.ProducerMessage;
 import io.tidemark.client.ProducerRecord;
@@ -151,23 +154,58 @@ class ProducingExamplesTest {
   }
 
   @Test
-  void the_producer_actor_example_replies_with_sent() {
-    Order order = ORDERS.get(0);
-    ActorRef<ProducerBehavior.Command<String, Order>> producer =
+  void the_actor_example_replies_with_the_offset() {
+    Producer<String, Order> producer = Producer.create(settings);
+    ActorRef<Command> desk =
         system.systemActorOf(
-            ProducerBehavior.create(settings), "orders-" + UUID.randomUUID(), Props.empty());
-    // docs: actor
-    CompletionStage<ProducerBehavior.Reply> reply =
-        AskPattern.ask(
-            producer,
-            replyTo ->
-                new ProducerBehavior.Send<>(
-                    new ProducerRecord<>("orders", order.customer(), order), replyTo),
+            Behaviors.setup(context -> orderDesk(context, producer)), "desk", Props.empty());
+
+    CompletionStage<Long> offset =
+        AskPattern.askWithStatus(
+            desk,
+            replyTo -> new PlaceOrder(ORDERS.get(0), replyTo),
             Duration.ofSeconds(150),
             system.scheduler());
-    // docs: end
-    assertInstanceOf(ProducerBehavior.Sent.class, InProcessNodes.await(reply));
+
+    assertTrue(InProcessNodes.await(offset) >= 0);
   }
+
+  // docs: actor
+  sealed interface Command {}
+
+  record PlaceOrder(Order order, ActorRef<StatusReply<Long>> replyTo) implements Command {}
+
+  record Written(StatusReply<Long> result, ActorRef<StatusReply<Long>> replyTo)
+      implements Command {}
+
+  static Behavior<Command> orderDesk(
+      ActorContext<Command> context, Producer<String, Order> producer) {
+    return Behaviors.receive(Command.class)
+        .onMessage(PlaceOrder.class, command -> onPlaceOrder(command, context, producer))
+        .onMessage(Written.class, written -> onWritten(written))
+        .build();
+  }
+
+  static Behavior<Command> onPlaceOrder(
+      PlaceOrder command, ActorContext<Command> context, Producer<String, Order> producer) {
+    Order order = command.order();
+    context.pipeToSelf(
+        producer.send(new ProducerRecord<>("orders", order.customer(), order)),
+        (record, failure) ->
+            new Written(
+                failure == null
+                    ? StatusReply.success(record.offset())
+                    : StatusReply.error(failure.getMessage()),
+                command.replyTo()));
+    return Behaviors.same();
+  }
+
+  static Behavior<Command> onWritten(Written written) {
+    written.replyTo().tell(written.result());
+    return Behaviors.same();
+  }
+
+  // docs: end
 
   @Test
   void the_serializer_example_encodes_a_uuid_and_the_header_example_adds_a_header()

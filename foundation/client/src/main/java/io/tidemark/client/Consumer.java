@@ -10,7 +10,6 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerActor.CommitMode;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.consumer.ConsumerRestarts;
-import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
@@ -246,12 +245,8 @@ public final class Consumer {
                 ActorFailurePolicy.OWNER_DECIDES.supervise(
                     ConsumerActor.create(
                         new ConsumerActor.Setup(
-                            settings,
-                            subscription,
-                            commitMode,
-                            queue,
-                            new FetchMemoryLimiter(settings.validated().bufferMemory()),
-                            terminated))));
+                            settings, subscription, commitMode, queue, terminated))));
+
     actor.whenComplete(
         (ref, failure) -> {
           if (failure != null) {

@@ -19,7 +19,6 @@ import akka.stream.QueueOfferResult;
 import io.tidemark.client.internal.ClientShutdown;
 import io.tidemark.client.internal.TopicDiscovery;
 import io.tidemark.client.internal.consumer.ActiveCommitterCount;
-import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.client.internal.core.consumer.GroupMemberCore;
 import io.tidemark.client.internal.core.consumer.GroupMemberEffect;
 import io.tidemark.client.internal.core.consumer.GroupMemberSettings;
@@ -130,7 +129,6 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
    *
    * @param commitMode who commits offsets
    * @param feeds receives the partitions to read
-   * @param memory shared by all partitions
    * @param terminated completes when the actor stops
    */
   record Setup(
@@ -138,7 +136,6 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       Subscription subscription,
       CommitMode commitMode,
       BoundedSourceQueue<PartitionFeed> feeds,
-      FetchMemoryLimiter memory,
       CompletableFuture<Done> terminated) {}
 
   /** Turns the requests of committable offsets and transactions into messages to this actor. */
@@ -417,12 +414,13 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
    */
   private Behavior<Command> onStreamEnded(StreamEnded ended) {
     awaitsCommits &= ended.failure() == null;
+    // A materializer ends its streams abruptly when its actor or its actor system stops.
     boolean isCausedByShutdown =
-        CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent()
-            && (ended.failure() instanceof AbruptStageTerminationException
+        ended.failure() instanceof AbruptStageTerminationException
+            || (CoordinatedShutdown.get(getContext().getSystem()).getShutdownReason().isPresent()
                 // The shutdown closes producers, which fails the streams that use them.
-                || ended.failure() instanceof TransactionException
-                || ended.failure() instanceof ProducerException);
+                && (ended.failure() instanceof TransactionException
+                    || ended.failure() instanceof ProducerException));
     if (ended.failure() != null && !isCausedByShutdown) {
       EscapingLogger.of(getContext().getLog())
           .error(
@@ -584,8 +582,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         topicId,
         start,
         new PartitionFeed.ConsumerContext(
+            setup.settings(),
             handle,
-            setup.memory(),
             initialOffsets,
             isManuallyAssigned,
             setup.commitMode() != CommitMode.NONE));

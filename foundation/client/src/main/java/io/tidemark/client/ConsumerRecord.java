@@ -47,4 +47,12 @@ public record ConsumerRecord<K, V>(
       List<Header> headers) {
     this(topic, partition, offset, nextOffset, leaderEpoch, timestamp, key, value, headers, null);
   }
+
+  /**
+   * Returns the position at which to resume after this record. Store it instead of the offset,
+   * because it lets the consumer notice that the topic was created again or its log has diverged.
+   */
+  public StartPosition.At nextPosition() {
+    return new StartPosition.At(nextOffset, leaderEpoch, topicId);
+  }
 }

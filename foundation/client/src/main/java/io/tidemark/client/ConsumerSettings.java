@@ -133,7 +133,8 @@ public final class ConsumerSettings<K, V> {
   /**
    * Sets where reading starts if the group has no committed offset, or if the log no longer has the
    * next record. After an unclean leader election has replaced records, both {@code EARLIEST} and
-   * {@code LATEST} continue at the first replaced record (KIP-320).
+   * {@code LATEST} continue at the first replaced record (KIP-320). The policy does not apply to a
+   * consumer that you start at a {@link StartPosition.At}.
    */
   public ConsumerSettings<K, V> withOffsetReset(OffsetReset policy) {
     return with(
@@ -179,15 +180,6 @@ public final class ConsumerSettings<K, V> {
    */
   public ConsumerSettings<K, V> withPrefetch(int fetches) {
     return with("prefetch", fetches);
-  }
-
-  /**
-   * Sets the memory for fetched records that the stream has not consumed yet, from 1 MiB to 1 TiB
-   * for all partitions together. Batches count with their stored size, and each partition may
-   * exceed the limit by one fetch response.
-   */
-  public ConsumerSettings<K, V> withBufferMemory(long bytes) {
-    return with("buffer-memory", bytes);
   }
 
   /**

@@ -8,6 +8,7 @@ import akka.stream.KillSwitches;
 import akka.stream.OverflowStrategy;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Source;
+import io.tidemark.client.ConsumerSettings.OffsetReset;
 import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.client.internal.consumer.OffsetGapDetector;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * exception to that policy, a group member that commits offsets and has {@code offset-reset =
  * latest} moves to the nearest offset that the log has. If retention has deleted its position, it
  * thus continues at the log's start, because jumping to the end would skip more records with every
- * restart. A position from another cluster still moves to the end.
+ * restart. A position from another cluster still moves to the end. A feed that starts at a position
+ * which the application has given is never moved, and fails instead.
  *
  * <p>Invariant: after {@link #stop}, no further record is emitted, and {@link #finalPosition} is
  * the position after the last one. When a partition is revoked, the consumer therefore knows which
@@ -73,13 +76,14 @@ final class PartitionFeed {
   /**
    * What all feeds of one consumer share.
    *
+   * @param consumer commits offsets, or is null for a feed that belongs to no consumer stream
    * @param isManuallyAssigned whether the consumer's partitions were assigned manually rather than
    *     by a group
    * @param commitsOffsets whether the consumer commits offsets
    */
   record ConsumerContext(
-      ConsumerHandle consumer,
-      FetchMemoryLimiter memory,
+      ConsumerSettings<?, ?> settings,
+      @Nullable ConsumerHandle consumer,
       InitialGroupOffsets initialOffsets,
       boolean isManuallyAssigned,
       boolean commitsOffsets) {}
@@ -87,7 +91,7 @@ final class PartitionFeed {
   private final TopicPartition partition;
   private final TidemarkClient client;
   private final ConsumerSettings<?, ?> settings;
-  private final ConsumerHandle consumer;
+  private final @Nullable ConsumerHandle consumer;
   private final InitialGroupOffsets initialOffsets;
   private final boolean commitsInGroup;
 
@@ -98,6 +102,8 @@ final class PartitionFeed {
    * latest}.
    */
   private final boolean usesInitialGroupOffsets;
+
+  private final OffsetReset offsetReset;
 
   /**
    * Whether the feed fails if the topic is deleted and created again, because its positions are
@@ -112,7 +118,6 @@ final class PartitionFeed {
   private final @Nullable UUID assignedTopicId;
 
   private final int fetchMaxBytes;
-  private final FetchMemoryLimiter memory;
   private final SharedKillSwitch killSwitch;
   private final PartitionOffset.OffsetCounters counters = new PartitionOffset.OffsetCounters();
 
@@ -147,19 +152,33 @@ final class PartitionFeed {
         knownTopicId == null ? null : new PartitionId(knownTopicId, partition.partition());
     this.assignedTopicId = context.isManuallyAssigned() ? null : topicId;
     this.startPosition = startPosition;
-    this.settings = context.consumer().settings();
+    this.settings = context.settings();
     this.client = settings.client();
     this.fetchMaxBytes = settings.fetchMaxBytes();
-    this.memory = context.memory();
     this.consumer = context.consumer();
     this.initialOffsets = context.initialOffsets();
     this.commitsOffsets = context.commitsOffsets();
     this.commitsInGroup = context.commitsOffsets() && assignedTopicId != null;
-    this.usesInitialGroupOffsets =
-        commitsInGroup && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST;
+    boolean resumesAtGivenPosition =
+        context.isManuallyAssigned() && startPosition instanceof StartPosition.At;
+    this.offsetReset = resumesAtGivenPosition ? OffsetReset.FAIL : settings.offsetReset();
+    this.usesInitialGroupOffsets = commitsInGroup && offsetReset == OffsetReset.LATEST;
     this.failsIfTopicRecreated =
         (context.isManuallyAssigned() && context.commitsOffsets()) || storedTopicId != null;
     this.killSwitch = KillSwitches.shared(partition.toString());
+  }
+
+  /** Creates a feed that needs no consumer's actor, because it has no group and commits nothing. */
+  static PartitionFeed withoutGroup(
+      ConsumerSettings<?, ?> settings, TopicPartition partition, StartPosition start) {
+    var context =
+        new ConsumerContext(
+            settings,
+            /* consumer= */ null,
+            new InitialGroupOffsets(settings),
+            /* isManuallyAssigned= */ true,
+            /* commitsOffsets= */ false);
+    return new PartitionFeed(partition, /* topicId= */ null, start, context);
   }
 
   TopicPartition partition() {
@@ -235,7 +254,7 @@ final class PartitionFeed {
         partition,
         record.offset(),
         new CommittedOffset(requirePartitionId(), record.nextOffset(), record.leaderEpoch()),
-        consumer,
+        requireNonNull(consumer, "only the offsets of a consumer stream are committed"),
         gapDetector);
   }
 
@@ -248,7 +267,20 @@ final class PartitionFeed {
    * Each materialization opens a reader of its own.
    */
   Source<Fetched, NotUsed> source() {
-    return Source.lazySource(this::openReader)
+    return source(reader -> CompletableFuture.completedFuture(Long.MAX_VALUE));
+  }
+
+  /**
+   * Like {@link #source()}, but completes after the records that are committed when it starts. The
+   * next run of a source continues after them.
+   */
+  Source<Fetched, NotUsed> sourceUpToEnd() {
+    return source(PartitionReader::latest);
+  }
+
+  private Source<Fetched, NotUsed> source(
+      Function<PartitionReader, CompletionStage<Long>> findEnd) {
+    return Source.lazySource(() -> openReader(findEnd))
         .via(killSwitch.flow())
         .mapMaterializedValue(ignored -> notUsed());
   }
@@ -257,7 +289,8 @@ final class PartitionFeed {
     return NotUsed.getInstance();
   }
 
-  private Source<Fetched, NotUsed> openReader() {
+  private Source<Fetched, NotUsed> openReader(
+      Function<PartitionReader, CompletionStage<Long>> findEnd) {
     if (isStopped()) {
       return Source.empty();
     }
@@ -268,18 +301,18 @@ final class PartitionFeed {
                     assignedTopicId,
                     settings.validated().rack(),
                     settings.validated().isolation())
-                .thenApply(this::fetchSource))
+                .thenApply(reader -> fetchSource(reader, findEnd.apply(reader))))
         .mapMaterializedValue(ignored -> notUsed());
   }
 
-  private Source<Fetched, NotUsed> fetchSource(PartitionReader reader) {
-    Materialization materialization = new Materialization(memory.openShare());
+  private Source<Fetched, NotUsed> fetchSource(PartitionReader reader, CompletionStage<Long> end) {
+    Materialization materialization = new Materialization(client.fetchMemory().openShare());
     return Source.completionStage(resolveStartPosition(reader, startPosition))
         .flatMapConcat(
             position ->
                 Source.unfoldAsync(
                     position,
-                    from -> fetchNext(reader, from, materialization).thenApply(Optional::of)))
+                    from -> end.thenCompose(it -> fetchUntil(it, reader, from, materialization))))
         .filter(Optional::isPresent)
         .map(Optional::get)
         .buffer(settings.validated().prefetch(), OverflowStrategy.backpressure())
@@ -293,6 +326,21 @@ final class PartitionFeed {
                       });
               return notUsed();
             });
+  }
+
+  /** Fetches once, or returns nothing if the position has reached the end offset. */
+  private CompletionStage<Optional<Pair<ReadPosition, Optional<Fetched>>>> fetchUntil(
+      long endOffset, PartitionReader reader, ReadPosition from, Materialization materialization) {
+    boolean hasFetched = materialization.expectedOffset().get() >= 0;
+    if (hasFetched && from.offset() >= endOffset) {
+      startPosition =
+          new StartPosition.At(from.offset(), from.lastEpoch(), requirePartitionId().topicId());
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    // A start position beyond the end needs the fetch, which shows that it is invalid.
+    return from.offset() == endOffset
+        ? CompletableFuture.completedFuture(Optional.empty())
+        : fetchNext(reader, from, materialization).thenApply(Optional::of);
   }
 
   /**
@@ -378,7 +426,7 @@ final class PartitionFeed {
    */
   private CompletionStage<Long> offsetByResetPolicy(
       PartitionReader reader, RuntimeException failure) {
-    return switch (settings.offsetReset()) {
+    return switch (offsetReset) {
       case EARLIEST -> reader.earliest();
       case LATEST -> reader.latest();
       case FAIL -> CompletableFuture.failedFuture(failure);
@@ -461,8 +509,7 @@ final class PartitionFeed {
    */
   private CompletionStage<ReadPosition> recoverPosition(
       PartitionReader reader, ReadPosition from, Throwable failure) {
-    if (failure instanceof LogTruncationException truncated
-        && settings.offsetReset() != ConsumerSettings.OffsetReset.FAIL) {
+    if (failure instanceof LogTruncationException truncated && offsetReset != OffsetReset.FAIL) {
       long next = truncated.divergesAt();
       return notifyListener(
           new ConsumerEvent.Truncated(partition, from.offset(), next),
@@ -497,7 +544,7 @@ final class PartitionFeed {
       return CompletableFuture.completedFuture(to);
     }
     startPosition = new StartPosition.At(to.offset(), to.lastEpoch());
-    if (!commitsOffsets || partitionId == null) {
+    if (!commitsOffsets || consumer == null || partitionId == null) {
       return CompletableFuture.completedFuture(to);
     }
     return consumer

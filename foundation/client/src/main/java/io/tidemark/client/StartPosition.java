@@ -6,9 +6,17 @@ import org.jspecify.annotations.Nullable;
 
 /** Specifies where a consumer starts to read a partition of a {@link Subscription.Assignment}. */
 public sealed interface StartPosition {
+  /**
+   * The position of a topic's very first record. Unlike {@link Earliest}, it is lost if records
+   * have been deleted, which suits a consumer that needs all of them.
+   */
+  At BEGINNING = new At(0, -1);
 
   /**
-   * Starts at a specific offset.
+   * Starts at a specific offset, and never skips a record. If the records from there on have been
+   * deleted or replaced, the consumer fails, whatever {@code offset-reset} says. {@link
+   * ConsumerRecord#nextPosition} returns such a position. To store it, save its three components,
+   * for example as JSON.
    *
    * @param offset the offset of the first record to read
    * @param lastEpoch the leader epoch of the record before the offset, which is used to detect log

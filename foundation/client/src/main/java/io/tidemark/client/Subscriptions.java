@@ -5,7 +5,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
-import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -28,14 +27,17 @@ public final class Subscriptions {
     return new Subscription.Topics(topics);
   }
 
-  /** Reads one partition, starting with the record at the given offset. */
-  public static Subscription assignmentWithOffset(TopicPartition partition, long offset) {
-    return assignmentWithOffset(Map.of(partition, offset));
+  /**
+   * Reads one partition from a position, such as a stored {@link ConsumerRecord#nextPosition}. The
+   * stream fails instead of skipping records that follow such a position.
+   */
+  public static Subscription assignment(TopicPartition partition, StartPosition start) {
+    return assignment(Map.of(partition, start));
   }
 
-  /** Reads the given partitions, each starting with the record at its offset. */
-  public static Subscription assignmentWithOffset(Map<TopicPartition, Long> offsets) {
-    return assignment(offsets, offset -> new StartPosition.At(offset, -1));
+  /** Like {@link #assignment(TopicPartition, StartPosition)}, for several partitions. */
+  public static Subscription assignment(Map<TopicPartition, ? extends StartPosition> starts) {
+    return new Subscription.Assignment(Map.copyOf(starts));
   }
 
   /**
@@ -43,28 +45,24 @@ public final class Subscriptions {
    * there is no such record.
    */
   public static Subscription assignmentOffsetsForTimes(Map<TopicPartition, Instant> times) {
-    return assignment(times, StartPosition.Since::new);
+    return assignment(
+        times.entrySet().stream()
+            .collect(
+                Collectors.toMap(Map.Entry::getKey, it -> new StartPosition.Since(it.getValue()))));
   }
 
   /** Reads the given partitions from their oldest available records. */
   public static Subscription assignmentFromEarliest(TopicPartition... partitions) {
-    return assignment(partitions, new StartPosition.Earliest());
+    return allFrom(partitions, new StartPosition.Earliest());
   }
 
   /** Reads the given partitions from their current end, skipping the existing records. */
   public static Subscription assignmentFromLatest(TopicPartition... partitions) {
-    return assignment(partitions, new StartPosition.Latest());
+    return allFrom(partitions, new StartPosition.Latest());
   }
 
-  private static Subscription assignment(TopicPartition[] partitions, StartPosition start) {
+  private static Subscription allFrom(TopicPartition[] partitions, StartPosition start) {
     return new Subscription.Assignment(
         Arrays.stream(partitions).distinct().collect(Collectors.toMap(it -> it, it -> start)));
-  }
-
-  private static <T> Subscription assignment(
-      Map<TopicPartition, T> partitions, Function<T, StartPosition> start) {
-    return new Subscription.Assignment(
-        partitions.entrySet().stream()
-            .collect(Collectors.toMap(Map.Entry::getKey, it -> start.apply(it.getValue()))));
   }
 }

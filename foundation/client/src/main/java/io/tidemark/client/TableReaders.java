@@ -85,7 +85,8 @@ final class TableReaders<K, V> {
    */
   CompletionStage<FetchResult> fetch(int partition, ReadPosition from) {
     long share =
-        Math.max(MIN_FETCH_BYTES, settings.validated().bufferMemory() / recordReaders.size());
+        Math.max(
+            MIN_FETCH_BYTES, settings.client().fetchMemory().limitBytes() / recordReaders.size());
     int bytes = (int) Math.min(share, settings.fetchMaxBytes());
     return recordReaders
         .get(partition)

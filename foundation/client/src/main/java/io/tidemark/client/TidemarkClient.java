@@ -17,6 +17,7 @@ import io.tidemark.client.internal.ClientShutdown;
 import io.tidemark.client.internal.NodeOwnedClient;
 import io.tidemark.client.internal.consumer.CommitterConfig;
 import io.tidemark.client.internal.consumer.ConsumerConfig;
+import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
 import io.tidemark.client.internal.producer.ProducerConfig;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
@@ -71,6 +72,7 @@ public final class TidemarkClient {
   private final ClusterNodes nodes;
   private final int maxBatchBytes;
   private final Duration apiTimeout;
+  private final FetchMemoryLimiter fetchMemory;
   private final RequestRetrier retrier;
   private final ActorSpawner spawner;
   private final ElasticThreadPool pool;
@@ -88,6 +90,7 @@ public final class TidemarkClient {
     // If data channels cannot start, fail here and not in an actor at its first message.
     DataChannels.get(system);
     this.apiTimeout = apiTimeout(config);
+    this.fetchMemory = new FetchMemoryLimiter(fetchMemoryBytes(config));
     this.system = system;
     this.pool = ApplicationDispatcher.pool(system);
     this.nodes = nodes;
@@ -149,9 +152,14 @@ public final class TidemarkClient {
     SettingNameValidator.check(config);
     SecuritySettings.from(config);
     apiTimeout(config);
+    fetchMemoryBytes(config);
     ProducerConfig.from(config.getConfig(ProducerConfig.CONFIG_PATH));
     ConsumerConfig.from(config.getConfig(ConsumerConfig.CONFIG_PATH));
     CommitterConfig.from(config.getConfig(CommitterConfig.CONFIG_PATH));
+  }
+
+  private static long fetchMemoryBytes(Config config) {
+    return new SettingsReader(config).getBytes("tidemark.client.fetch-memory", 1 << 20, 1L << 40);
   }
 
   private static Duration apiTimeout(Config config) {
@@ -179,6 +187,11 @@ public final class TidemarkClient {
   /** Returns how many bytes of records fit into one message of this client's transport. */
   int maxBatchBytes() {
     return maxBatchBytes;
+  }
+
+  /** Returns the memory that all consumers of this client share. */
+  FetchMemoryLimiter fetchMemory() {
+    return fetchMemory;
   }
 
   ClientShutdown shutdownHooks() {

@@ -32,7 +32,6 @@ class ConsumerSettingsTest {
         settings.badRecords(),
         settings.validated().deadLetterTopic(),
         settings.validated().prefetch(),
-        settings.validated().bufferMemory(),
         settings.validated().heartbeatIntervalMs(),
         settings.validated().sessionTimeoutMs(),
         settings.validated().drainTimeoutMs(),
@@ -42,18 +41,7 @@ class ConsumerSettingsTest {
   @Test
   void the_reference_configuration_gives_the_expected_defaults() {
     assertEquals(
-        List.of(
-            "",
-            "",
-            OffsetReset.EARLIEST,
-            BadRecords.STOP,
-            "",
-            2,
-            64L << 20,
-            1_000,
-            10_000,
-            5_000,
-            60_000),
+        List.of("", "", OffsetReset.EARLIEST, BadRecords.STOP, "", 2, 1_000, 10_000, 5_000, 60_000),
         all(settings("")));
   }
 
@@ -66,7 +54,6 @@ class ConsumerSettingsTest {
             .withOffsetReset(OffsetReset.FAIL)
             .withDeadLetterTopic("dead")
             .withPrefetch(7)
-            .withBufferMemory(5L << 30)
             .withSessionTimeout(Duration.ofSeconds(20))
             .withHeartbeatInterval(Duration.ofSeconds(9))
             .withDrainTimeout(Duration.ofSeconds(3))
@@ -80,7 +67,6 @@ class ConsumerSettingsTest {
             BadRecords.DEAD_LETTER,
             "dead",
             7,
-            5L << 30,
             9_000,
             20_000,
             3_000,

@@ -29,14 +29,14 @@ class DeserializeStageTest {
     return stage.toCompletableFuture().get(30, TimeUnit.SECONDS);
   }
 
-  private static PartitionFeed feed(ConsumerSettings<?, ?> settings, FetchMemoryLimiter memory) {
+  private static PartitionFeed feed(ConsumerSettings<?, ?> settings) {
     return new PartitionFeed(
         PARTITION,
         ID.topicId(),
         new StartPosition.Earliest(),
         new PartitionFeed.ConsumerContext(
+            settings,
             new ConsumerHandle(null, new CompletableFuture<>(), settings, null),
-            memory,
             new InitialGroupOffsets(settings),
             true,
             true));
@@ -56,7 +56,7 @@ class DeserializeStageTest {
     try {
       var settings = settings(kit);
       FetchMemoryLimiter memory = new FetchMemoryLimiter(1 << 20);
-      PartitionFeed feed = feed(settings, memory);
+      PartitionFeed feed = feed(settings);
       var run = new PartitionFeed.Materialization(memory.openShare());
       var counted =
           Source.range(1, 500)
@@ -84,7 +84,7 @@ class DeserializeStageTest {
     try {
       var settings = settings(kit);
       FetchMemoryLimiter memory = new FetchMemoryLimiter(1 << 20);
-      PartitionFeed feed = feed(settings, memory);
+      PartitionFeed feed = feed(settings);
       FetchedRecords fetched =
           FetchedRecordsTest.fetched(1_000, FetchedRecordsTest.batch(0, 1_000, EPOCH));
       SinkQueueWithCancel<Long> emitted =

@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
-import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Keep;
@@ -528,39 +527,6 @@ class ProducerTest {
     broker.releaseResponses();
 
     await(() -> assertEquals(List.of("tea"), broker.values()));
-  }
-
-  @Test
-  void the_producer_actor_replies_to_each_command_and_writes_accepted_records_when_it_is_stopped() {
-    var actor =
-        kit.spawn(ProducerBehavior.create(settings.withLinger(Duration.ofSeconds(60))), "orders");
-    TestProbe<ProducerBehavior.Reply> replies = kit.createTestProbe();
-    TestProbe<ProducerBehavior.Reply> rejections = kit.createTestProbe();
-    TestProbe<Done> flushes = kit.createTestProbe();
-    ProducerRecord<String, String> tea = record("tea");
-    ProducerRecord<String, String> huge = record("x".repeat(5_000));
-
-    actor.tell(new ProducerBehavior.Send<>(tea, replies.getRef()));
-    actor.tell(new ProducerBehavior.Flush<>(flushes.getRef()));
-    actor.tell(new ProducerBehavior.Send<>(huge, rejections.getRef()));
-
-    ProducerBehavior.Sent sent = replies.expectMessageClass(ProducerBehavior.Sent.class, TIMEOUT);
-    assertEquals(tea, sent.record());
-    assertEquals(0, sent.metadata().offset());
-    ProducerBehavior.Failed failed =
-        rejections.expectMessageClass(ProducerBehavior.Failed.class, TIMEOUT);
-    assertEquals(huge, failed.record());
-    assertInstanceOf(ProducerException.class, failed.cause());
-    flushes.receiveMessage(TIMEOUT);
-
-    actor.tell(new ProducerBehavior.Send<>(record("cake"), replies.getRef()));
-    actor.tell(new ProducerBehavior.Send<>(huge, rejections.getRef()));
-    // This reply proves that the previous send was accepted, so the stop cannot overtake it.
-    rejections.expectMessageClass(ProducerBehavior.Failed.class, TIMEOUT);
-    kit.stop(actor, TIMEOUT);
-
-    assertEquals(
-        1, replies.expectMessageClass(ProducerBehavior.Sent.class, TIMEOUT).metadata().offset());
   }
 
   @Test

@@ -135,10 +135,12 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
 
   /**
    * Checks all members, because those without a region may have a proxy, which must confirm too.
+   * The controller fences a crashed node seconds before Akka's failure detector notices it.
    */
   private boolean isClusterStable() {
     CurrentClusterState state = cluster.state();
-    return asJava(state.members()).stream().allMatch(member -> isAvailable(member, state));
+    return asJava(state.members()).stream()
+        .allMatch(member -> isAvailable(member, state) && !topic.isFenced(member));
   }
 
   private static boolean isAvailable(Member member, CurrentClusterState state) {

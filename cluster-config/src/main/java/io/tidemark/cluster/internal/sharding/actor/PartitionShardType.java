@@ -30,7 +30,7 @@ public final class PartitionShardType {
    * How often the coordinator calls the allocation strategy. Akka's default of 10 s would delay the
    * first shard by that long, because only this call shows all allocated shards.
    */
-  private static final Duration REBALANCE_INTERVAL = Duration.ofSeconds(1);
+  static final Duration REBALANCE_INTERVAL = Duration.ofSeconds(1);
 
   private final ShardedTopic topic;
   private final ShardIds shardIds;
@@ -78,17 +78,22 @@ public final class PartitionShardType {
     String typeName = entity.typeKey().name();
     requireNoOwnPlacement(
         typeName, entity.messageExtractor().isPresent() || entity.allocationStrategy().isPresent());
+    ClusterShardingSettings settings = settings(entity.settings());
     Entity<M, ShardingEnvelope<M>> placed =
         entity
-            .withSettings(settings(entity.settings()))
+            .withSettings(settings)
             .withAllocationStrategy(allocationStrategy(typeName))
             .withMessageExtractor(this.<M>messageExtractor());
-    return start(typeName, () -> ClusterSharding.get(topic.system()).init(placed));
+    return start(typeName, settings, () -> ClusterSharding.get(topic.system()).init(placed));
   }
 
   /** Starts the region with the given call to Akka, and the checks and timers that go with it. */
-  public <E> ActorRef<E> start(String typeName, Supplier<ActorRef<E>> startRegion) {
-    return StartedShardTypes.ID.apply(topic.system()).start(typeName, topic, shardIds, startRegion);
+  public <E> ActorRef<E> start(
+      String typeName, ClusterShardingSettings settings, Supplier<ActorRef<E>> startRegion) {
+    var declaration =
+        new ShardTypeDeclaration(
+            typeName, topic, shardIds, settings.role().get(), settings.rememberEntities());
+    return StartedShardTypes.ID.apply(topic.system()).start(declaration, startRegion);
   }
 
   /** Fails if the application has configured something that this type would silently replace. */

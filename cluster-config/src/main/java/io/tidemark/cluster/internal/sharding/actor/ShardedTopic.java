@@ -1,12 +1,16 @@
 package io.tidemark.cluster.internal.sharding.actor;
 
 import akka.actor.typed.ActorSystem;
+import akka.cluster.Member;
+import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.cluster.internal.sharding.PartitionNodes;
 import io.tidemark.cluster.internal.sharding.ShardIds;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.TopicName;
+import java.util.List;
 
 /**
  * A topic whose partitions are shards, as this cluster member knows it. The member may run no
@@ -35,6 +39,25 @@ public record ShardedTopic(ActorSystem<?> system, String name, int declaredParti
     return topic == null || topic.partitions() == 0 ? declaredPartitions : topic.partitions();
   }
 
+  /**
+   * Returns the partition count with which producers distribute the keys.
+   *
+   * @throws IllegalStateException if this member cannot know whether partitions have been added
+   */
+  public int requireCurrentPartitions() {
+    if (!hasNode() || !Node.of(system).isRegistered()) {
+      throw new IllegalStateException(
+          ("This member cannot tell a key's partition, because it does not know how many partitions"
+                  + " the topic '%s' has now. %s")
+              .formatted(
+                  name,
+                  hasNode()
+                      ? "Wait for Tidemark.whenReady first"
+                      : "Run a Tidemark node on it, which may have tidemark.broker.storage = off"));
+    }
+    return currentPartitions();
+  }
+
   /** Returns the entity ID of a partition's actor. */
   public String entityIdOf(int partition) {
     if (partition < 0) {
@@ -56,6 +79,16 @@ public record ShardedTopic(ActorSystem<?> system, String name, int declaredParti
   /** Returns whether this member's node is in contact with the controller. */
   boolean isMetadataCurrent() {
     return hasNode() && Node.of(system).isReady();
+  }
+
+  /** Returns whether the member is a broker that the controller has fenced or seen restart. */
+  boolean isFenced(Member member) {
+    String address = NodeAddresses.hostPort(member.address());
+    List<RegisteredBroker> brokers =
+        image().brokers().values().stream().filter(it -> it.address().equals(address)).toList();
+    return !brokers.isEmpty()
+        && brokers.stream()
+            .allMatch(it -> it.fenced() || it.uid() != member.uniqueAddress().longUid());
   }
 
   private MetadataImage image() {

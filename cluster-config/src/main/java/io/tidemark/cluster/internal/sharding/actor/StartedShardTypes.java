@@ -20,9 +20,7 @@ final class StartedShardTypes implements Extension {
   static final ExtensionId<StartedShardTypes> ID =
       ExtensionIds.typed(system -> new StartedShardTypes());
 
-  private record Declaration(ShardedTopic topic, ShardIds shardIds) {}
-
-  private final Map<String, Declaration> declarations = new HashMap<>();
+  private final Map<String, ShardTypeDeclaration> declarations = new HashMap<>();
 
   /**
    * Starts a type, unless it has already been started in the same way, and returns its region.
@@ -30,10 +28,11 @@ final class StartedShardTypes implements Extension {
    * @param startRegion calls Akka's {@code ClusterSharding.init}
    */
   synchronized <E> ActorRef<E> start(
-      String typeName, ShardedTopic topic, ShardIds shardIds, Supplier<ActorRef<E>> startRegion) {
+      ShardTypeDeclaration declaration, Supplier<ActorRef<E>> startRegion) {
+    String typeName = declaration.typeName();
+    ShardedTopic topic = declaration.topic();
     DowningCheck.require(
         topic.system().settings().config(), "The entity type '%s'".formatted(typeName));
-    var declaration = new Declaration(topic, shardIds);
     if (declaration.equals(declarations.get(typeName))) {
       return startRegion.get();
     }
@@ -41,13 +40,14 @@ final class StartedShardTypes implements Extension {
         || ClusterSharding.get(topic.system()).getShardTypeNames().contains(typeName)) {
       throw new IllegalArgumentException(
           ("The entity type '%s' cannot start for the topic '%s' with %s partitions, because this"
-                  + " member has already started it with another topic, partition count or method."
+                  + " member has already started it with another topic, partition count, method or role."
                   + " Use a separate EntityTypeKey name for each")
               .formatted(typeName, topic.name(), topic.declaredPartitions()));
     }
     declarations.put(typeName, declaration);
     ActorRef<E> region = new ConversionCheck(topic.system(), typeName).startWith(startRegion);
-    if (shardIds.equals(ShardIds.PER_PARTITION)) {
+    StandInCoordinators.announce(declaration);
+    if (declaration.shardIds().equals(ShardIds.PER_PARTITION)) {
       PartitionKeepAlive.start(topic, region);
     }
     return region;

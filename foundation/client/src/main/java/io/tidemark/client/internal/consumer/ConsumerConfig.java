@@ -21,7 +21,6 @@ public record ConsumerConfig(
     String deadLetterTopic,
     int fetchMaxBytes,
     int prefetch,
-    long bufferMemory,
     int heartbeatIntervalMs,
     int sessionTimeoutMs,
     int drainTimeoutMs,
@@ -56,7 +55,6 @@ public record ConsumerConfig(
     }
     int fetchMaxBytes = (int) reader.getBytes(PATH + "fetch-max-bytes", 1 << 10, 1 << 30);
     int prefetch = reader.getInt(PATH + "prefetch", 1, 1_000);
-    long bufferMemory = reader.getBytes(PATH + "buffer-memory", 1 << 20, 1L << 40);
     int sessionTimeoutMs =
         (int)
             reader.getMillis(
@@ -82,7 +80,6 @@ public record ConsumerConfig(
         deadLetterTopic,
         fetchMaxBytes,
         prefetch,
-        bufferMemory,
         heartbeatIntervalMs,
         sessionTimeoutMs,
         drainTimeoutMs,

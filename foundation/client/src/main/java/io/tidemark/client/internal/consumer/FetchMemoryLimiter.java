@@ -9,10 +9,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Limits the memory ({@code tidemark.consumer.buffer-memory}) for records that a consumer has
- * fetched but not yet emitted to its stream. Each partition fetches ahead independently, so the
- * limit is divided among them: the more partitions the consumer reads, the fewer bytes each fetch
- * requests, down to 64 KiB.
+ * Limits the memory ({@code tidemark.client.fetch-memory}) for records that a client's consumers
+ * have fetched but not yet emitted to their streams. Each partition of each consumer fetches ahead
+ * independently, so the limit is divided among them: the more partitions are being read, the fewer
+ * bytes each fetch requests, down to 64 KiB.
  *
  * <p>Once the limit is reached, a partition must emit all its buffered records before it fetches
  * again. A partition with an empty buffer may always fetch, so that one blocked partition cannot
@@ -28,6 +28,10 @@ public final class FetchMemoryLimiter {
 
   public FetchMemoryLimiter(long limitBytes) {
     this.limitBytes = limitBytes;
+  }
+
+  public long limitBytes() {
+    return limitBytes;
   }
 
   long bufferedBytes() {
@@ -73,7 +77,7 @@ public final class FetchMemoryLimiter {
     }
 
     /**
-     * Returns a stage that completes when the next fetch may start. If the consumer has reached its
+     * Returns a stage that completes when the next fetch may start. If the client has reached its
      * memory limit, that is when this partition has emitted all its buffered records.
      */
     public synchronized CompletionStage<Done> whenFetchAllowed() {

@@ -1,0 +1,152 @@
+package io.tidemark.cluster.internal.sharding.actor;
+
+import akka.actor.ActorRef;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Behavior;
+import akka.actor.typed.DispatcherSelector;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.javadsl.TimerScheduler;
+import akka.actor.typed.receptionist.Receptionist;
+import akka.actor.typed.receptionist.ServiceKey;
+import akka.cluster.Cluster;
+import akka.cluster.sharding.ClusterSharding;
+import akka.cluster.sharding.ClusterShardingGuardian;
+import akka.cluster.sharding.ClusterShardingSettings;
+import akka.cluster.sharding.ShardRegion;
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.cluster.internal.DowningCheck;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.supervision.FatalFailureMonitor;
+import java.time.Duration;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Lets this node take part in the coordination of entity types that other nodes have started and it
+ * has not, as during the deployment that introduces a type. Akka runs a type's coordinator on the
+ * oldest member with the role, and in a small cluster stores its state on every such member. A
+ * single node without the type would therefore keep all of the type's actors from running.
+ *
+ * <p>Nodes announce their types through Akka's receptionist. For a missing type, this actor starts
+ * the coordinator's singleton manager and the replicator of its state, but no shard region, so this
+ * node gets no shards. If the application starts the type later, Akka keeps that coordinator.
+ */
+public final class StandInCoordinators {
+  private static final ServiceKey<Void> DECLARATIONS =
+      ServiceKey.create(Void.class, "tidemark-shard-types");
+
+  /** The time that a starting application gets to start a type itself, with its own settings. */
+  private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
+
+  private record GracePeriodElapsed() {}
+
+  private final ActorSystem<?> system;
+  private final TimerScheduler<Object> timers;
+  private List<ShardTypeDeclaration> announced = List.of();
+
+  private StandInCoordinators(ActorSystem<?> system, TimerScheduler<Object> timers) {
+    this.system = system;
+    this.timers = timers;
+  }
+
+  /** Starts the actor, unless this node could not run sharded actors safely. */
+  public static void start(ActorSystem<?> system) {
+    if (DowningCheck.isConfigured(system.settings().config())) {
+      system.systemActorOf(
+          ActorFailurePolicy.RESTART.supervise(create()),
+          "tidemark-stand-in-coordinators",
+          DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
+    }
+  }
+
+  /** Tells the other nodes that this member has started a type. */
+  static void announce(ShardTypeDeclaration type) {
+    ActorSystem<?> system = type.topic().system();
+    Behavior<Void> marker = ActorFailurePolicy.OWNER_DECIDES.supervise(Behaviors.empty());
+    system
+        .receptionist()
+        .tell(
+            Receptionist.register(
+                DECLARATIONS, system.systemActorOf(marker, type.toActorName(), Props.empty())));
+  }
+
+  private static Behavior<Object> create() {
+    return Behaviors.setup(
+        context ->
+            Behaviors.withTimers(
+                timers -> {
+                  ActorSystem<?> system = context.getSystem();
+                  system
+                      .receptionist()
+                      .tell(Receptionist.subscribe(DECLARATIONS, context.getSelf().narrow()));
+                  var standIns = new StandInCoordinators(system, timers);
+                  return Behaviors.receive(Object.class)
+                      .onMessage(Receptionist.Listing.class, standIns::onListing)
+                      .onMessage(GracePeriodElapsed.class, elapsed -> standIns.startMissing())
+                      .build();
+                }));
+  }
+
+  private Behavior<Object> onListing(Receptionist.Listing listing) {
+    announced =
+        listing.getServiceInstances(DECLARATIONS).stream()
+            .map(marker -> ShardTypeDeclaration.fromActorName(system, marker.path().name()))
+            .distinct()
+            // Akka makes a role's store durable only if its first type remembers entities.
+            .sorted(Comparator.comparing(type -> !type.remembersEntities()))
+            .toList();
+    if (!announced.isEmpty() && !timers.isTimerActive(new GracePeriodElapsed())) {
+      timers.startSingleTimer(new GracePeriodElapsed(), GRACE_PERIOD);
+    }
+    return Behaviors.same();
+  }
+
+  private Behavior<Object> startMissing() {
+    ClusterSharding sharding = ClusterSharding.get(system);
+    for (ShardTypeDeclaration type : announced) {
+      if (Cluster.get(system).getSelfRoles().contains(type.role())
+          && !sharding.getShardTypeNames().contains(type.typeName())
+          && !FatalFailureMonitor.get(system).isShuttingDown()) {
+        startCoordinator(sharding, type);
+      }
+    }
+    return Behaviors.same();
+  }
+
+  /** Akka ignores the request if this node has the type's coordinator already. */
+  private void startCoordinator(ClusterSharding sharding, ShardTypeDeclaration type) {
+    // Akka starts the parent of all coordinators lazily, and a proxy is the least that needs it.
+    ActorRef proxy = sharding.startProxy("tidemark-stand-in", Optional.empty(), new NoMessages());
+    system.classicSystem().stop(proxy);
+    ClusterShardingSettings settings =
+        ClusterShardingSettings.create(
+            ConfigFactory.parseMap(
+                    Map.of(
+                        "role", type.role(),
+                        "remember-entities", type.remembersEntities(),
+                        "rebalance-interval", PartitionShardType.REBALANCE_INTERVAL))
+                .withFallback(system.settings().config().getConfig("akka.cluster.sharding")));
+    var strategy = new LeaderAllocationStrategy(type.typeName(), type.topic(), type.shardIds());
+    system
+        .classicSystem()
+        .actorSelection(proxy.path().parent())
+        .tell(
+            new ClusterShardingGuardian.StartCoordinatorIfNeeded(
+                type.typeName(), settings, strategy),
+            ActorRef.noSender());
+  }
+
+  private static final class NoMessages extends ShardRegion.HashCodeMessageExtractor {
+    NoMessages() {
+      super(/* maxNumberOfShards= */ 1);
+    }
+
+    @Override
+    public String entityId(Object message) {
+      return "";
+    }
+  }
+}
