@@ -58,6 +58,19 @@ final class ConversionCheck {
     this.regionPath = guardian + "/" + encodedName;
   }
 
+  /**
+   * Tells other members that this one stands in for the type's coordinator, so that they do not
+   * take its temporary region for an unconverted one. Such a coordinator refuses the old shards.
+   */
+  static void markStandIn(ActorSystem<?> system, String typeName) {
+    Behavior<Void> marker = ActorFailurePolicy.OWNER_DECIDES.supervise(Behaviors.empty());
+    system.systemActorOf(marker, standInName(typeName), Props.empty());
+  }
+
+  private static String standInName(String typeName) {
+    return "tidemark-stand-in-for-" + URLEncoder.encode(typeName, StandardCharsets.UTF_8);
+  }
+
   /** Starts the check and then the shard region, which it returns. */
   <E> ActorRef<E> startWith(Supplier<ActorRef<E>> startRegion) {
     system.systemActorOf(
@@ -97,7 +110,9 @@ final class ConversionCheck {
             lacksRegion ->
                 lacksRegion
                     ? CompletableFuture.completedFuture(false)
-                    : lacksActor(member, actorName))
+                    : lacksActor(member, actorName)
+                        .thenCombine(
+                            lacksActor(member, standInName(typeName)), Boolean::logicalAnd))
         .whenComplete(
             (isUnconverted, timeout) -> {
               if (timeout == null && isUnconverted) {

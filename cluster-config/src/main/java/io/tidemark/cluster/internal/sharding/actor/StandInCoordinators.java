@@ -1,6 +1,8 @@
 package io.tidemark.cluster.internal.sharding.actor;
 
 import akka.actor.ActorRef;
+import akka.actor.ActorSelection;
+import akka.actor.PoisonPill;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
@@ -14,8 +16,10 @@ import akka.cluster.sharding.ClusterSharding;
 import akka.cluster.sharding.ClusterShardingGuardian;
 import akka.cluster.sharding.ClusterShardingSettings;
 import akka.cluster.sharding.ShardRegion;
+import akka.pattern.Patterns;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.internal.DowningCheck;
+import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
@@ -23,6 +27,8 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import scala.PartialFunction;
 
 /**
  * Lets this node take part in the coordination of entity types that other nodes have started and it
@@ -31,8 +37,9 @@ import java.util.Optional;
  * single node without the type would therefore keep all of the type's actors from running.
  *
  * <p>Nodes announce their types through Akka's receptionist. For a missing type, this actor starts
- * the coordinator's singleton manager and the replicator of its state, but no shard region, so this
- * node gets no shards. If the application starts the type later, Akka keeps that coordinator.
+ * the coordinator's singleton manager and the replicator of its state, but keeps no shard region,
+ * so this node gets no shards. If the application starts the type later, Akka keeps that
+ * coordinator.
  */
 public final class StandInCoordinators {
   private static final ServiceKey<Void> DECLARATIONS =
@@ -40,6 +47,9 @@ public final class StandInCoordinators {
 
   /** The time that a starting application gets to start a type itself, with its own settings. */
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
+
+  /** Starting and stopping a region takes milliseconds, unless the process is paused. */
+  private static final Duration REGION_TIMEOUT = Duration.ofMinutes(10);
 
   private record GracePeriodElapsed() {}
 
@@ -110,33 +120,51 @@ public final class StandInCoordinators {
       if (Cluster.get(system).getSelfRoles().contains(type.role())
           && !sharding.getShardTypeNames().contains(type.typeName())
           && !FatalFailureMonitor.get(system).isShuttingDown()) {
-        startCoordinator(sharding, type);
+        StartedShardTypes.ID
+            .apply(system)
+            .standIn(type.typeName(), () -> startCoordinator(sharding, type));
       }
     }
     return Behaviors.same();
   }
 
-  /** Akka ignores the request if this node has the type's coordinator already. */
-  private void startCoordinator(ClusterSharding sharding, ShardTypeDeclaration type) {
+  /**
+   * Starts a type's coordinator, and completes when the application may start the type itself. Akka
+   * 2.6 and Pekko start a coordinator only together with a shard region, so this method starts a
+   * region that accepts no messages, and stops it at once.
+   */
+  private CompletionStage<?> startCoordinator(ClusterSharding sharding, ShardTypeDeclaration type) {
     // Akka starts the parent of all coordinators lazily, and a proxy is the least that needs it.
     ActorRef proxy = sharding.startProxy("tidemark-stand-in", Optional.empty(), new NoMessages());
     system.classicSystem().stop(proxy);
-    ClusterShardingSettings settings =
-        ClusterShardingSettings.create(
-            ConfigFactory.parseMap(
-                    Map.of(
-                        "role", type.role(),
-                        "remember-entities", type.remembersEntities(),
-                        "rebalance-interval", PartitionShardType.REBALANCE_INTERVAL))
-                .withFallback(system.settings().config().getConfig("akka.cluster.sharding")));
-    var strategy = new LeaderAllocationStrategy(type.typeName(), type.topic(), type.shardIds());
-    system
-        .classicSystem()
-        .actorSelection(proxy.path().parent())
-        .tell(
-            new ClusterShardingGuardian.StartCoordinatorIfNeeded(
-                type.typeName(), settings, strategy),
-            ActorRef.noSender());
+    ConversionCheck.markStandIn(system, type.typeName());
+    // ClusterSharding.start would remember the region, and return it to the application later.
+    var start =
+        new ClusterShardingGuardian.Start(
+            type.typeName(),
+            entityId -> akka.actor.Props.empty(),
+            settingsOf(type),
+            PartialFunction.empty(),
+            message -> "",
+            new LeaderAllocationStrategy(type.typeName(), type.topic(), type.shardIds()),
+            PoisonPill.getInstance());
+    ActorSelection guardian = system.classicSystem().actorSelection(proxy.path().parent());
+    return ForeignStages.detach(Patterns.ask(guardian, start, REGION_TIMEOUT))
+        .thenCompose(started -> stop(((ClusterShardingGuardian.Started) started).shardRegion()));
+  }
+
+  private static CompletionStage<Boolean> stop(ActorRef region) {
+    return ForeignStages.detach(Patterns.gracefulStop(region, REGION_TIMEOUT));
+  }
+
+  private ClusterShardingSettings settingsOf(ShardTypeDeclaration type) {
+    return ClusterShardingSettings.create(
+        ConfigFactory.parseMap(
+                Map.of(
+                    "role", type.role(),
+                    "remember-entities", type.remembersEntities(),
+                    "rebalance-interval", PartitionShardType.REBALANCE_INTERVAL))
+            .withFallback(system.settings().config().getConfig("akka.cluster.sharding")));
   }
 
   private static final class NoMessages extends ShardRegion.HashCodeMessageExtractor {

@@ -9,6 +9,7 @@ import io.tidemark.cluster.internal.sharding.ShardIds;
 import io.tidemark.internal.extension.ExtensionIds;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
@@ -21,6 +22,16 @@ final class StartedShardTypes implements Extension {
       ExtensionIds.typed(system -> new StartedShardTypes());
 
   private final Map<String, ShardTypeDeclaration> declarations = new HashMap<>();
+
+  /** Completes, for each type of {@link #standIn}, when its temporary shard region has stopped. */
+  private final Map<String, CompletionStage<?>> standIns = new HashMap<>();
+
+  /** Starts only a type's coordinator, unless this member has already started it or the type. */
+  synchronized void standIn(String typeName, Supplier<CompletionStage<?>> startCoordinator) {
+    if (!declarations.containsKey(typeName)) {
+      standIns.computeIfAbsent(typeName, name -> startCoordinator.get());
+    }
+  }
 
   /**
    * Starts a type, unless it has already been started in the same way, and returns its region.
@@ -43,6 +54,11 @@ final class StartedShardTypes implements Extension {
                   + " member has already started it with another topic, partition count, method or role."
                   + " Use a separate EntityTypeKey name for each")
               .formatted(typeName, topic.name(), topic.declaredPartitions()));
+    }
+    CompletionStage<?> standIn = standIns.get(typeName);
+    if (standIn != null) {
+      // Akka would otherwise hand out the stand-in's region, which is about to stop.
+      standIn.toCompletableFuture().join();
     }
     declarations.put(typeName, declaration);
     ActorRef<E> region = new ConversionCheck(topic.system(), typeName).startWith(startRegion);
