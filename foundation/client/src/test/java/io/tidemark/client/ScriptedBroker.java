@@ -7,6 +7,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
@@ -17,10 +18,12 @@ import io.tidemark.internal.wire.ReplicaMessage.Ask;
 import io.tidemark.internal.wire.ReplicaMessage.Reply;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
@@ -45,6 +48,9 @@ final class ScriptedBroker {
 
   /** The offset of the first fetch. */
   final CompletableFuture<Long> firstFetchOffset = new CompletableFuture<>();
+
+  /** Returns the response to a fetch, or nothing to leave it unanswered. */
+  volatile Function<FetchRequest, Optional<FetchResponse>> fetches = request -> Optional.empty();
 
   ScriptedBroker(ActorSystem<?> system) {
     this.address = "127.0.0.1:" + system.address().getPort().orElseThrow();
@@ -105,6 +111,9 @@ final class ScriptedBroker {
   private void handleReplicaRequest(Ask envelope) {
     if (envelope.request() instanceof FetchRequest fetch) {
       firstFetchOffset.complete(fetch.fetchOffset());
+      fetches
+          .apply(fetch)
+          .ifPresent(it -> envelope.replyTo().tell(new Reply(envelope.requestId(), it)));
     }
     if (!(envelope.request() instanceof ListOffsetsRequest request)) {
       return;

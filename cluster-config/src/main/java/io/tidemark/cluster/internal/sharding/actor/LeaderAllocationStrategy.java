@@ -12,12 +12,15 @@ import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.cluster.sharding.ShardCoordinator;
 import akka.dispatch.Futures;
+import io.tidemark.cluster.internal.sharding.ClusterMember;
 import io.tidemark.cluster.internal.sharding.PartitionNodes;
 import io.tidemark.cluster.internal.sharding.ShardIds;
 import io.tidemark.cluster.internal.sharding.ShardPlacement;
 import io.tidemark.internal.text.EscapingLogger;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -135,12 +138,15 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
 
   /**
    * Checks all members, because those without a region may have a proxy, which must confirm too.
-   * The controller fences a crashed node seconds before Akka's failure detector notices it.
    */
   private boolean isClusterStable() {
     CurrentClusterState state = cluster.state();
-    return asJava(state.members()).stream()
-        .allMatch(member -> isAvailable(member, state) && !topic.isFenced(member));
+    List<ClusterMember> members = new ArrayList<>();
+    for (Member member : state.getMembers()) {
+      long uid = member.uniqueAddress().longUid();
+      members.add(new ClusterMember(hostPort(member.address()), uid, isAvailable(member, state)));
+    }
+    return ClusterMember.allCanConfirmHandoff(members, topic.brokers());
   }
 
   private static boolean isAvailable(Member member, CurrentClusterState state) {

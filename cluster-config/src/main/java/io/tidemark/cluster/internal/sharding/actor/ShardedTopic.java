@@ -1,8 +1,6 @@
 package io.tidemark.cluster.internal.sharding.actor;
 
 import akka.actor.typed.ActorSystem;
-import akka.cluster.Member;
-import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.cluster.internal.sharding.PartitionNodes;
 import io.tidemark.cluster.internal.sharding.ShardIds;
@@ -10,7 +8,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.TopicName;
-import java.util.List;
+import java.util.Collection;
 
 /**
  * A topic whose partitions are shards, as this cluster member knows it. The member may run no
@@ -81,14 +79,8 @@ public record ShardedTopic(ActorSystem<?> system, String name, int declaredParti
     return hasNode() && Node.of(system).isReady();
   }
 
-  /** Returns whether the member is a broker that the controller has fenced or seen restart. */
-  boolean isFenced(Member member) {
-    String address = NodeAddresses.hostPort(member.address());
-    List<RegisteredBroker> brokers =
-        image().brokers().values().stream().filter(it -> it.address().equals(address)).toList();
-    return !brokers.isEmpty()
-        && brokers.stream()
-            .allMatch(it -> it.fenced() || it.uid() != member.uniqueAddress().longUid());
+  Collection<RegisteredBroker> brokers() {
+    return image().brokers().values();
   }
 
   private MetadataImage image() {
