@@ -128,13 +128,32 @@ package object scaladsl {
     def apply(topic: String, partition: Int): TopicPartition = new client.TopicPartition(topic, partition)
   }
 
+  type StartPosition = client.StartPosition
+
+  /** Where a consumer starts to read. A record's `nextPosition` returns an `At`, which you can store. */
+  object StartPosition {
+    type At = client.StartPosition.At
+    val Beginning: At = client.StartPosition.BEGINNING
+    val Earliest: StartPosition = new client.StartPosition.Earliest()
+    val Latest: StartPosition = new client.StartPosition.Latest()
+  }
+
+  type PartitionEvent[K, V] = client.PartitionEvent[K, V]
+
+  /** The kinds of events that [[ActorConsumer]] sends to an actor. */
+  object PartitionEvent {
+    type Received[K, V] = client.PartitionEvent.Received[K, V]
+    type CaughtUp[K, V] = client.PartitionEvent.CaughtUp[K, V]
+    type PositionLost[K, V] = client.PartitionEvent.PositionLost[K, V]
+  }
+
   /**
    * Selects the topics or partitions that a consumer reads. See `io.tidemark.client.Subscriptions`
    * for the full contract.
    */
   object Subscriptions {
     def topics(names: String*): Subscription = client.Subscriptions.topics(names.toSet.asJava)
-    def assignment(starts: Map[TopicPartition, client.StartPosition]): Subscription =
+    def assignment(starts: Map[TopicPartition, StartPosition]): Subscription =
       client.Subscriptions.assignment(starts.asJava)
     def assignmentOffsetsForTimes(times: Map[TopicPartition, Instant]): Subscription =
       client.Subscriptions.assignmentOffsetsForTimes(times.asJava)

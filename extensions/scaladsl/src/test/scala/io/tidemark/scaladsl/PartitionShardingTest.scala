@@ -32,11 +32,16 @@ class PartitionShardingTest {
       val customers = EntityTypeKey[ActorRef[String]]("customers")
       val accounts = EntityTypeKey[ActorRef[String]]("accounts")
       val started = Promise[Unit]()
+      val settings = ConsumerSettings(Tidemark(system).client, Deserializer.string, Deserializer.string)
       val orders = PartitionSharding(system, "orders", partitions = 2)
 
       orders.initPerPartition(totals) { partition =>
-        started.trySuccess(())
-        named(partition.toString)
+        ActorConsumer.load(settings, partition) { _ =>
+          ActorConsumer.consume(settings, partition, StartPosition.Beginning) { event =>
+            if (event.isInstanceOf[PartitionEvent.CaughtUp[_, _]]) started.trySuccess(())
+            system.ignoreRef[String]
+          }(named(partition.toString))
+        }
       }
       orders.initByKey(Entity(customers)(entity => named(entity.entityId)))
       JournalSharding.init(system, Entity(accounts)(entity => named(entity.entityId)))
