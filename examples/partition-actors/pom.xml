@@ -6,7 +6,7 @@
   <groupId>io.tidemark.example</groupId>
   <artifactId>example-partition-actors</artifactId>
   <version>1</version>
-  <description>Typed actors that write to a topic and consume it on its partitions' leaders</description>
+  <description>The tutorial's shop, whose actors add up orders on their partitions' leaders</description>
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
@@ -40,6 +40,22 @@
       <version>1.7.36</version>
     </dependency>
     <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-failover</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.tidemark</groupId>
+      <artifactId>tidemark-testkit</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.awaitility</groupId>
+      <artifactId>awaitility</artifactId>
+      <version>4.4.0</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter</artifactId>
       <version>5.14.5</version>
@@ -64,7 +80,7 @@
         <version>3.6.1</version>
       </plugin>
       <plugin>
-        <!-- For the script "run". -->
+        <!-- Copies the libraries to target/lib, from where the nodes load them. -->
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.11.0</version>
         <executions>

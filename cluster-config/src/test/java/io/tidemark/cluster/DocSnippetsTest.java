@@ -32,10 +32,10 @@ class DocSnippetsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "how-to/consuming.md, ConsumingSnippets.java",
+    "how-to/consuming.md, ConsumingSnippets.java ActorExamplesTest.java",
     "how-to/topic-to-database.md, ProjectionsExampleTest.java",
     "how-to/read-models.md, ReadModels.java EventReader.java",
-    "how-to/sharding.md, PartitionActors.java ShardingSnippets.java",
+    "how-to/sharding.md, Shop.java Totals.java ActorExamplesTest.java ShardingSnippets.java",
     "how-to/embedding.md, EmbeddingSnippets.java"
   })
   void each_java_block_of_a_guide_appears_in_a_compiled_source_file(String page, String sources)

@@ -11,11 +11,21 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.cluster.sharding.typed.javadsl.ClusterSharding;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import akka.cluster.sharding.typed.javadsl.EntityTypeKey;
+import akka.pattern.Patterns;
 import akka.stream.javadsl.Sink;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.client.TopicPartition;
+import io.tidemark.client.ActorConsumer;
+import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.NewTopic;
+import io.tidemark.client.PartitionEvent;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.StartPosition;
+import io.tidemark.client.TidemarkClient;
 import io.tidemark.cluster.PartitionSharding;
+import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.entities.EntitiesExamplesTest.Account;
 import io.tidemark.jvm.ProjectTree;
@@ -23,11 +33,15 @@ import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineRef;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
@@ -108,32 +122,63 @@ class ReadmeExamplesTest {
 
   @Test
   @Tag("long")
-  void the_actor_of_a_keys_partition_responds() {
+  void the_actor_of_a_keys_partition_responds_with_the_total_of_that_key() {
+    result(Tidemark.get(system).whenReady());
+    TidemarkClient client = Tidemark.get(system).client();
+    result(client.ensureTopic(NewTopic.of("sales", 6)));
+    var producer =
+        Producer.create(
+            ProducerSettings.create(client, Serializer.string(), Serializer.json(Long.class)));
+    result(producer.send(new ProducerRecord<>("sales", "anna", 250L)));
+    var settings =
+        ConsumerSettings.create(client, Deserializer.string(), Deserializer.json(Long.class));
+
     PartitionSharding sales = PartitionSharding.of(system, "sales", 6);
-    sales.initPerPartition(Totals.TYPE, Totals::create);
+    sales.initPerPartition(
+        Totals.TYPE,
+        partition ->
+            ActorConsumer.consume(
+                settings, partition, StartPosition.BEGINNING, Consumed::new, Totals.create()));
 
+    var totals = sales.entityRefFor(Totals.TYPE, sales.partitionOf("anna"));
     CompletionStage<Long> total =
-        sales
-            .entityRefFor(Totals.TYPE, sales.partitionOf("anna"))
-            .ask(replyTo -> new Totals.Get("anna", replyTo), Duration.ofSeconds(60));
+        Patterns.retry( // A crash can lose the query.
+            () -> totals.<Long>ask(replyTo -> new GetTotal("anna", replyTo), Duration.ofSeconds(1)),
+            90,
+            system.executionContext());
 
-    assertEquals(sales.partitionOf("anna"), result(total).intValue());
+    assertEquals(250, result(total));
   }
 
-  /**
-   * Responds with the number of its partition. The example partition-actors has a real consumer.
-   */
+  private sealed interface TotalsCommand {}
+
+  private record Consumed(PartitionEvent<String, Long> event) implements TotalsCommand {}
+
+  private record GetTotal(String customer, ActorRef<Long> replyTo) implements TotalsCommand {}
+
+  /** Like the actor of the example partition-actors, but without saved state. */
   private static final class Totals {
-    record Get(String customer, ActorRef<Long> replyTo) {}
+    static final EntityTypeKey<TotalsCommand> TYPE =
+        EntityTypeKey.create(TotalsCommand.class, "Totals");
 
-    static final EntityTypeKey<Get> TYPE = EntityTypeKey.create(Get.class, "Totals");
+    private final Map<String, Long> cents = new HashMap<>();
+    private boolean isCaughtUp;
 
-    static Behavior<Get> create(TopicPartition partition) {
-      return Behaviors.receiveMessage(
-          get -> {
-            get.replyTo().tell((long) partition.partition());
-            return Behaviors.same();
-          });
+    static Behavior<TotalsCommand> create() {
+      return Behaviors.receiveMessage(new Totals()::onCommand);
+    }
+
+    private Behavior<TotalsCommand> onCommand(TotalsCommand command) {
+      if (command instanceof Consumed consumed) {
+        if (consumed.event() instanceof PartitionEvent.Received<String, Long> sale) {
+          cents.merge(sale.record().key(), sale.record().value(), Long::sum);
+          sale.requestNext();
+        }
+        isCaughtUp |= consumed.event() instanceof PartitionEvent.CaughtUp;
+      } else if (command instanceof GetTotal query && isCaughtUp) {
+        query.replyTo().tell(cents.getOrDefault(query.customer(), 0L));
+      }
+      return Behaviors.same();
     }
   }
 
