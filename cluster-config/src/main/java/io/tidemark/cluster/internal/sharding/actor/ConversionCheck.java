@@ -63,8 +63,10 @@ final class ConversionCheck {
    * take its temporary region for an unconverted one. Such a coordinator refuses the old shards.
    */
   static void markStandIn(ActorSystem<?> system, String typeName) {
-    Behavior<Void> marker = ActorFailurePolicy.OWNER_DECIDES.supervise(Behaviors.empty());
-    system.systemActorOf(marker, standInName(typeName), Props.empty());
+    system.systemActorOf(
+        ActorFailurePolicy.OWNER_DECIDES.supervise(Behaviors.empty()),
+        standInName(typeName),
+        Props.empty());
   }
 
   private static String standInName(String typeName) {

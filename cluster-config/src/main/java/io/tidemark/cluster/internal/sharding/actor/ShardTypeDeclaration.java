@@ -2,8 +2,14 @@ package io.tidemark.cluster.internal.sharding.actor;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
+import akka.actor.typed.Props;
+import akka.actor.typed.javadsl.Behaviors;
+import akka.actor.typed.receptionist.Receptionist;
+import akka.actor.typed.receptionist.ServiceKey;
 import io.tidemark.cluster.internal.sharding.ShardIds;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 
@@ -19,7 +25,22 @@ record ShardTypeDeclaration(
     boolean remembersEntities) {
   private static final String PREFIX = "tidemark-shard-type";
 
-  String toActorName() {
+  /** The receptionist's key for the actors whose names are declarations. */
+  static final ServiceKey<Void> KEY = ServiceKey.create(Void.class, "tidemark-shard-types");
+
+  /** Tells the other nodes that this member has started the type. */
+  void announce() {
+    ActorRef<Void> marker =
+        topic
+            .system()
+            .systemActorOf(
+                ActorFailurePolicy.OWNER_DECIDES.supervise(Behaviors.<Void>empty()),
+                toActorName(),
+                Props.empty());
+    topic.system().receptionist().tell(Receptionist.register(KEY, marker));
+  }
+
+  private String toActorName() {
     String partitions = Integer.toString(topic.declaredPartitions());
     String remembers = Boolean.toString(remembersEntities);
     return URLEncoder.encode(

@@ -6,11 +6,9 @@ import akka.actor.PoisonPill;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.DispatcherSelector;
-import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.TimerScheduler;
 import akka.actor.typed.receptionist.Receptionist;
-import akka.actor.typed.receptionist.ServiceKey;
 import akka.cluster.Cluster;
 import akka.cluster.sharding.ClusterSharding;
 import akka.cluster.sharding.ClusterShardingGuardian;
@@ -42,9 +40,6 @@ import scala.PartialFunction;
  * coordinator.
  */
 public final class StandInCoordinators {
-  private static final ServiceKey<Void> DECLARATIONS =
-      ServiceKey.create(Void.class, "tidemark-shard-types");
-
   /** The time that a starting application gets to start a type itself, with its own settings. */
   private static final Duration GRACE_PERIOD = Duration.ofSeconds(5);
 
@@ -72,17 +67,6 @@ public final class StandInCoordinators {
     }
   }
 
-  /** Tells the other nodes that this member has started a type. */
-  static void announce(ShardTypeDeclaration type) {
-    ActorSystem<?> system = type.topic().system();
-    Behavior<Void> marker = ActorFailurePolicy.OWNER_DECIDES.supervise(Behaviors.empty());
-    system
-        .receptionist()
-        .tell(
-            Receptionist.register(
-                DECLARATIONS, system.systemActorOf(marker, type.toActorName(), Props.empty())));
-  }
-
   private static Behavior<Object> create() {
     return Behaviors.setup(
         context ->
@@ -91,7 +75,9 @@ public final class StandInCoordinators {
                   ActorSystem<?> system = context.getSystem();
                   system
                       .receptionist()
-                      .tell(Receptionist.subscribe(DECLARATIONS, context.getSelf().narrow()));
+                      .tell(
+                          Receptionist.subscribe(
+                              ShardTypeDeclaration.KEY, context.getSelf().narrow()));
                   var standIns = new StandInCoordinators(system, timers);
                   return Behaviors.receive(Object.class)
                       .onMessage(Receptionist.Listing.class, standIns::onListing)
@@ -102,7 +88,7 @@ public final class StandInCoordinators {
 
   private Behavior<Object> onListing(Receptionist.Listing listing) {
     announced =
-        listing.getServiceInstances(DECLARATIONS).stream()
+        listing.getServiceInstances(ShardTypeDeclaration.KEY).stream()
             .map(marker -> ShardTypeDeclaration.fromActorName(system, marker.path().name()))
             .distinct()
             // Akka makes a role's store durable only if its first type remembers entities.

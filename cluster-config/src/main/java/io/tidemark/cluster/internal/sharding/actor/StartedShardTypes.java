@@ -62,7 +62,7 @@ final class StartedShardTypes implements Extension {
     }
     declarations.put(typeName, declaration);
     ActorRef<E> region = new ConversionCheck(topic.system(), typeName).startWith(startRegion);
-    StandInCoordinators.announce(declaration);
+    declaration.announce();
     if (declaration.shardIds().equals(ShardIds.PER_PARTITION)) {
       PartitionKeepAlive.start(topic, region);
     }

@@ -18,6 +18,7 @@ import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Source;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -46,7 +47,8 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
   private ActorIncarnation(ActorContext<Object> context) {
     super(Object.class);
     this.context = context;
-    this.restartDetector = context.spawnAnonymous(Behaviors.empty());
+    this.restartDetector =
+        context.spawnAnonymous(ActorFailurePolicy.OWNER_DECIDES.supervise(Behaviors.empty()));
     context.watch(restartDetector);
   }
 
