@@ -61,8 +61,10 @@ class ShopServiceTest {
       }
 
       await().atMost(PATIENCE).untilAsserted(() -> assertTotalsAreExact(survivor));
-      NODES.restart(victim);
-      NODES.awaitReady(victim);
+      if (victim < 3) {
+        NODES.restart(victim);
+        NODES.awaitReady(victim);
+      }
     }
   }
 
