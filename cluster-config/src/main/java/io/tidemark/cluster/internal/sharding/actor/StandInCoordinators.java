@@ -115,8 +115,8 @@ public final class StandInCoordinators {
   }
 
   /**
-   * Starts a type's coordinator, and completes when the application may start the type itself. Akka
-   * 2.6 and Pekko start a coordinator only together with a shard region, so this method starts a
+   * Starts a type's coordinator, and completes when the application may start the type itself. Not
+   * every supported version can start a coordinator without a shard region, so this method starts a
    * region that accepts no messages, and stops it at once.
    */
   private CompletionStage<?> startCoordinator(ClusterSharding sharding, ShardTypeDeclaration type) {
