@@ -1,6 +1,9 @@
 package io.tidemark.management;
 
 import akka.actor.ExtendedActorSystem;
+import akka.http.javadsl.model.HttpEntities;
+import akka.http.javadsl.model.HttpEntity;
+import akka.http.javadsl.model.StatusCodes;
 import akka.http.javadsl.server.Directives;
 import akka.http.javadsl.server.Rejections;
 import akka.http.javadsl.server.Route;
@@ -9,6 +12,9 @@ import akka.management.javadsl.ManagementRouteProviderSettings;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.management.internal.http.AllowedHosts;
+import io.tidemark.management.internal.monitor.SingleFlight;
+import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
@@ -19,7 +25,8 @@ import java.util.function.Supplier;
  *
  * <p>The route does not ask for the dashboard's password. Prometheus would otherwise have to store
  * a password that can read records and change the cluster, while the metrics contain only figures
- * and the names of topics and consumer groups.
+ * and the names of topics and consumer groups. {@link AllowedHosts} keeps web pages from reading
+ * those.
  */
 final class MetricsRouteProvider implements ManagementRouteProvider {
   private static final String REGISTRY_CLASS =
@@ -59,18 +66,28 @@ final class MetricsRouteProvider implements ManagementRouteProvider {
   private static final class ScrapeRoute implements Supplier<Route> {
     private final PrometheusMeterRegistry registry =
         new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
-    private final Executor blockingExecutor;
+    private final AllowedHosts allowedHosts;
+
+    /** Concurrent requests share one scrape, so that strangers can occupy only one thread. */
+    private final SingleFlight<HttpEntity.Strict> scrapes;
 
     ScrapeRoute(ExtendedActorSystem system) {
-      this.blockingExecutor = system.dispatchers().lookup("tidemark.blocking-dispatcher");
+      Executor blockingExecutor = system.dispatchers().lookup("tidemark.blocking-dispatcher");
+      this.allowedHosts = new AllowedHosts(system.settings().config());
+      this.scrapes =
+          new SingleFlight<>(
+              Duration.ZERO,
+              () ->
+                  CompletableFuture.supplyAsync(
+                      () -> HttpEntities.create(registry.scrape()), blockingExecutor));
       new TidemarkMetrics(Tidemark.get(system)).bindTo(registry);
     }
 
     @Override
     public Route get() {
-      return Directives.onSuccess(
-          CompletableFuture.supplyAsync(registry::scrape, blockingExecutor),
-          text -> Directives.complete(text));
+      return allowedHosts.guard(
+          () -> Directives.onSuccess(scrapes.get(), text -> Directives.complete(text)),
+          reason -> Directives.complete(StatusCodes.FORBIDDEN, reason));
     }
   }
 }

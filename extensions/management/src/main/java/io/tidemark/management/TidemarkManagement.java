@@ -1,6 +1,7 @@
 package io.tidemark.management;
 
 import akka.Done;
+import akka.NotUsed;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
@@ -8,20 +9,29 @@ import akka.annotation.ApiMayChange;
 import akka.event.NoLogging;
 import akka.http.javadsl.Http;
 import akka.http.javadsl.ServerBinding;
+import akka.http.javadsl.model.HttpRequest;
+import akka.http.javadsl.model.HttpResponse;
+import akka.http.javadsl.model.StatusCodes;
+import akka.http.javadsl.model.headers.Connection;
 import akka.management.javadsl.AkkaManagement;
+import akka.stream.javadsl.Flow;
 import com.typesafe.config.Config;
 import io.tidemark.internal.channel.LimitingProxies;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ForeignStages;
 import java.net.InetSocketAddress;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Opens Akka Management's HTTP port, which serves the health checks, the metrics and the dashboard,
- * with a limit on open connections. Use it instead of {@code AkkaManagement.start()}, so that
- * clients that leave connections idle cannot lock out health checks. A proxy in the same JVM
- * enforces the limit. The port does not use TLS.
+ * with limits on connections and requests. Use it instead of {@code AkkaManagement.start()}, so
+ * that strangers can neither exhaust the node's memory nor lock out health checks. A proxy in the
+ * same JVM enforces the limits: each connection carries one request of at most 16 KiB, whose
+ * response must end within a minute. The port does not use TLS.
  *
  * <pre>{@code
  * TidemarkManagement.start(system)
@@ -44,7 +54,11 @@ public final class TidemarkManagement {
     try {
       this.proxy =
           LimitingProxies.startHttpProxy(
-              system, address, HTTP_SETTINGS_PREFIX + "port", server.localAddress());
+              system,
+              address,
+              HTTP_SETTINGS_PREFIX + "port",
+              server.localAddress(),
+              probePaths(system.settings().config()));
     } catch (RuntimeException e) {
       server.unbind();
       throw e;
@@ -79,8 +93,36 @@ public final class TidemarkManagement {
                 .newServerAt("127.0.0.1", 0)
                 // Disable logging, so that unauthenticated clients cannot flood the log.
                 .logTo(NoLogging.getInstance())
-                .bind(AkkaManagement.get(system.classicSystem()).getRoutes()))
+                // Unlike bind, bindFlow never speaks HTTP/2, whatever the application has set.
+                .bindFlow(oneRequestPerConnection(system)))
         .thenApply(server -> new TidemarkManagement(typedSystem, address, server));
+  }
+
+  /**
+   * Returns the handler of a connection, which closes it after the first response. The proxy counts
+   * connections, so a client must not get more work done by sending several requests at once.
+   */
+  private static Flow<HttpRequest, HttpResponse, NotUsed> oneRequestPerConnection(
+      ClassicActorSystemProvider system) {
+    var routes = AkkaManagement.get(system.classicSystem()).getRoutes().handler(system);
+    CompletionStage<HttpResponse> rejection =
+        CompletableFuture.completedFuture(
+            HttpResponse.create().withStatus(StatusCodes.TOO_MANY_REQUESTS));
+    return Flow.of(HttpRequest.class)
+        .zipWithIndex()
+        .mapAsync(
+            1, it -> it.second() == 0 ? ForeignStages.detach(routes.apply(it.first())) : rejection)
+        .map(response -> response.addHeader(Connection.create("close")));
+  }
+
+  /** Returns the paths at which Akka Management serves its health checks. */
+  private static Set<String> probePaths(Config config) {
+    String basePath = config.getString(HTTP_SETTINGS_PREFIX + "base-path");
+    return Stream.of("liveness", "readiness", "startup")
+        .map(check -> "akka.management.health-checks." + check + "-path")
+        .filter(config::hasPath)
+        .map(setting -> ("/" + basePath + "/" + config.getString(setting)).replaceAll("/+", "/"))
+        .collect(Collectors.toUnmodifiableSet());
   }
 
   /** Returns the number of the bound port, which is useful if the configured port is 0. */

@@ -107,6 +107,18 @@ class DashboardLoginTest {
   }
 
   @Test
+  void a_non_loopback_port_without_a_password_serves_only_addresses_and_configured_names()
+      throws IOException {
+    int port = serve("node-1", "principal = ada, allowed-hosts = [shop.example]");
+
+    assertEquals(403, status(port, TOPICS, FOREIGN));
+    assertEquals(403, status(port, TOPICS, "Host: 10.1.2.3.foreign.example"));
+    for (String host : "10.1.2.3:8558 [fd00::1]:8558 localhost node-1 Shop.example".split(" ")) {
+      assertEquals(200, status(port, TOPICS, "Host: " + host), host);
+    }
+  }
+
+  @Test
   void a_non_loopback_port_rejects_api_requests_by_default() throws IOException {
     assertEquals(403, status(serve("0.0.0.0", ""), TOPICS, LOCAL));
   }

@@ -1,6 +1,7 @@
 package io.tidemark.management;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -42,6 +43,34 @@ class ManagementPortTest {
       for (Socket socket : idle) {
         socket.close();
       }
+    }
+  }
+
+  @Test
+  void metrics_are_served_once_for_each_connection_and_not_to_a_foreign_host() throws Exception {
+    try (TidemarkTestKit kit =
+        TidemarkTestKit.singleNode().withSettings("akka.management.http.port = 0").start()) {
+      int port = TidemarkManagement.start(kit.node(1)).toCompletableFuture().join().port();
+      String scrape = "GET /metrics HTTP/1.1\r\nHost: %s\r\nConnection: keep-alive\r\n\r\n";
+
+      assertThat(exchange(port, scrape.formatted("10.1.2.3:8558").repeat(2)))
+          .startsWith("HTTP/1.1 200")
+          .contains("Connection: close", "Content-Type: text/plain; charset=UTF-8")
+          .containsOnlyOnce("# TYPE tidemark_ready ");
+      assertThat(exchange(port, scrape.formatted("foreign.example")))
+          .startsWith("HTTP/1.1 403")
+          .contains("tidemark.management.allowed-hosts");
+      assertThat(
+              exchange(port, "GET /unknown HTTP/1.0\r\nHost: a\r\nConnection: keep-alive\r\n\r\n"))
+          .contains("Connection: close");
+    }
+  }
+
+  /** Sends the text, and returns all that arrives until the node closes the connection. */
+  private static String exchange(int port, String request) throws IOException {
+    try (Socket socket = connect(port)) {
+      socket.getOutputStream().write(request.getBytes(UTF_8));
+      return new String(socket.getInputStream().readAllBytes(), UTF_8);
     }
   }
 

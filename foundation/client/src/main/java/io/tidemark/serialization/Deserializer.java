@@ -69,7 +69,9 @@ public interface Deserializer<T> {
 
   /**
    * Returns a deserializer for the output of {@link Serializer#ofSystem}. A record that names an
-   * unexpected class or serializer is rejected before any object is created.
+   * unexpected class or serializer is rejected before any object is created. So is a record that
+   * the serializer would decompress beyond a limit, or pass on to a serializer of the writer's
+   * choice.
    *
    * @param type the class or common superclass of the expected objects. Avoid {@code Object},
    *     because whoever writes to the topic can choose any subclass

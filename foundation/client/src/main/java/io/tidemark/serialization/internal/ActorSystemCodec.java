@@ -15,15 +15,20 @@ import java.nio.charset.StandardCharsets;
  */
 public final class ActorSystemCodec {
   private final Serialization serialization;
+  private final SerializerInputCheck inputCheck;
 
   public ActorSystemCodec(ActorSystem<?> system) {
     this.serialization = SerializationExtension.get(system.classicSystem());
+    this.inputCheck = new SerializerInputCheck(serialization);
   }
 
   public ByteBuffer encode(Object data) {
     Serializer serializer = serialization.findSerializerFor(data);
-    byte[] manifest = Serializers.manifestFor(serializer, data).getBytes(StandardCharsets.UTF_8);
+    String manifestText = Serializers.manifestFor(serializer, data);
+    byte[] manifest = manifestText.getBytes(StandardCharsets.UTF_8);
     byte[] bytes = serialization.serialize(data).get();
+    // Check on writing too, or a producer could store a record that no consumer accepts.
+    inputCheck.check(serializer, manifestText, bytes);
     return ByteBuffer.allocate(2 * Integer.BYTES + manifest.length + bytes.length)
         .putInt(serializer.identifier())
         .putInt(manifest.length)
@@ -50,6 +55,7 @@ public final class ActorSystemCodec {
     data.get(bytes);
     String manifestText = new String(manifest, StandardCharsets.UTF_8);
     expected.check(serializerId, manifestText);
+    inputCheck.check(serialization.serializerByIdentity().apply(serializerId), manifestText, bytes);
     return serialization.deserialize(bytes, serializerId, manifestText).get();
   }
 }

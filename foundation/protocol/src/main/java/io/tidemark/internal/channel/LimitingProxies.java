@@ -1,6 +1,5 @@
 package io.tidemark.internal.channel;
 
-import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Objects.requireNonNull;
 
 import akka.actor.Address;
@@ -13,24 +12,19 @@ import io.tidemark.internal.channel.socket.PortListener;
 import io.tidemark.internal.channel.socket.SelectorLoop;
 import io.tidemark.internal.channel.socket.TlsSession;
 import java.net.InetSocketAddress;
-import java.nio.ByteBuffer;
+import java.util.Set;
 
 /**
  * Starts TCP proxies in front of Akka's remoting port (Artery) and the node's HTTP server, so that
  * unauthenticated peers cannot exhaust the node's memory by opening connections.
  *
  * <p>A proxy limits the number of connections, and the time that a peer may take to complete the
- * TLS handshake (Artery) or to send its first request's headers (HTTP). The server behind the proxy
- * listens only on the loopback address, so other hosts cannot bypass the proxy. The proxy for
- * Artery requires TLS, and runs only if {@code tidemark.ports.artery} enables it.
+ * TLS handshake (Artery) or to send its request's headers (HTTP, which has further limits in {@link
+ * HttpProxyConnection}). The server behind the proxy listens only on the loopback address, so other
+ * hosts cannot bypass the proxy. The proxy for Artery requires TLS, and runs only if {@code
+ * tidemark.ports.artery} enables it.
  */
 public final class LimitingProxies {
-  /**
-   * The maximum size of a connection's first HTTP headers. It exceeds the limit for Tidemark's
-   * handshake, because browsers send cookies.
-   */
-  private static final int MAX_HEADER_BYTES = 16 << 10;
-
   /** An open HTTP port. It has its own selector threads, so ending them closes all its sockets. */
   public record HttpProxy(int port, SelectorLoop acceptLoop, SelectorLoop forwardLoop) {
     /** Closes the port and its connections, and blocks until that is done. */
@@ -66,7 +60,7 @@ public final class LimitingProxies {
                 new ProxyConnection(
                     connection,
                     artery,
-                    bytes -> {
+                    () -> {
                       TlsSession tls =
                           requireNonNull(
                               connection.tls(), "this port gives each connection a TLS session");
@@ -99,13 +93,19 @@ public final class LimitingProxies {
    * connection limit a new one can always replace an old one.
    *
    * @param setting the name of the port's setting, for errors
+   * @param server an HTTP/1 server that handles one request for each connection, and then closes it
+   * @param probePaths the paths of the health checks, which never wait for other requests
    */
   public static HttpProxy startHttpProxy(
-      ActorSystem<?> system, InetSocketAddress address, String setting, InetSocketAddress server) {
+      ActorSystem<?> system,
+      InetSocketAddress address,
+      String setting,
+      InetSocketAddress server,
+      Set<String> probePaths) {
     ConnectionsExtension connections = ConnectionsExtension.get(system);
     SelectorLoop acceptLoop = connections.newLoop("tidemark-http-accept");
     SelectorLoop forwardLoop = connections.newLoop("tidemark-http-proxy");
-    var http = new ProxyConnection.Server(server, () -> null, forwardLoop);
+    var http = new HttpProxyConnection.Port(server, forwardLoop, probePaths);
     PortListener listener =
         connections.listen(
             "HTTP",
@@ -113,25 +113,9 @@ public final class LimitingProxies {
             setting,
             new PortListener.Protocol(
                 peer -> null,
-                (connection, onAuthenticated) ->
-                    new ProxyConnection(connection, http, LimitingProxies::hasCompleteHeaders)),
+                (connection, onAuthenticated) -> new HttpProxyConnection(connection, http)),
             acceptLoop);
     listener.startAccepting((connection, name) -> {});
     return new HttpProxy(listener.localPort(), acceptLoop, forwardLoop);
-  }
-
-  /**
-   * Returns whether the bytes contain all headers of an HTTP request.
-   *
-   * @throws IllegalArgumentException if the headers exceed the size limit
-   */
-  @SuppressWarnings("ByteBufferBackingArray") // The buffer was allocated with its own array.
-  private static boolean hasCompleteHeaders(ByteBuffer bytes) {
-    int length = Math.min(bytes.remaining(), MAX_HEADER_BYTES);
-    boolean hasEnd = new String(bytes.array(), 0, length, ISO_8859_1).contains("\r\n\r\n");
-    if (!hasEnd && length == MAX_HEADER_BYTES) {
-      throw new IllegalArgumentException("the request has more than 16 KiB of headers");
-    }
-    return hasEnd;
   }
 }

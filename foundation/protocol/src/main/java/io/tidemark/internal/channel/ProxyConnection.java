@@ -11,15 +11,15 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.SocketChannel;
-import java.util.function.Predicate;
+import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Forwards the bytes of one connection between a remote peer and this node's Akka remoting or HTTP
- * server. It is part of the proxies that protect those servers from floods of connections ({@link
- * LimitingProxies}). The server is contacted only after the peer has completed its TLS handshake or
- * sent its HTTP headers.
+ * Forwards the bytes of one connection between a remote peer and this node's Akka remoting. It is
+ * part of the proxy that protects Akka remoting from floods of connections ({@link
+ * LimitingProxies}). The server is contacted only after the peer has completed its TLS handshake.
  *
  * <p>Invariant: one side is read only when the other side has accepted all earlier bytes. This
  * bounds the memory, and leaves nothing unsent when a side closes.
@@ -34,11 +34,30 @@ final class ProxyConnection implements FramedConnection.UnframedHandler {
    *
    * @param tls supplies the TLS session for a connection to the server, or null for plain TCP
    */
-  record Server(InetSocketAddress address, Supplier<@Nullable TlsSession> tls, SelectorLoop loop) {}
+  record Server(InetSocketAddress address, Supplier<@Nullable TlsSession> tls, SelectorLoop loop) {
+    /**
+     * Connects to the server for a peer, whose connection is closed when the new one closes.
+     * Returns null if no socket can be opened.
+     */
+    @Nullable FramedConnection connect(
+        FramedConnection inbound, Function<FramedConnection, FramedConnection.Handler> handler) {
+      try {
+        FramedConnection outbound =
+            new FramedConnection(SocketChannel.open(), tls.get(), inbound::fail);
+        outbound.registerWith(loop);
+        outbound.startHandshake(handler.apply(outbound), address);
+        outbound.closed().thenAccept(inbound::close);
+        return outbound;
+      } catch (IOException e) {
+        inbound.fail(e.toString());
+        return null;
+      }
+    }
+  }
 
   private final FramedConnection inbound;
   private final Server server;
-  private final Predicate<ByteBuffer> admissionCheck;
+  private final BooleanSupplier admissionCheck;
   private final ReadBackoff requestBackoff = new ReadBackoff();
   private final ReadBackoff responseBackoff = new ReadBackoff();
 
@@ -53,10 +72,10 @@ final class ProxyConnection implements FramedConnection.UnframedHandler {
   /**
    * Creates the handler for a connection that the proxy has just accepted.
    *
-   * @param admissionCheck receives all bytes so far, and returns whether the peer may now reach the
+   * @param admissionCheck is called after each read, and returns whether the peer may now reach the
    *     server. It throws to reject the peer
    */
-  ProxyConnection(FramedConnection inbound, Server server, Predicate<ByteBuffer> admissionCheck) {
+  ProxyConnection(FramedConnection inbound, Server server, BooleanSupplier admissionCheck) {
     this.inbound = inbound;
     this.server = server;
     this.admissionCheck = admissionCheck;
@@ -82,7 +101,7 @@ final class ProxyConnection implements FramedConnection.UnframedHandler {
             .put(initialBytes)
             .put(bytes)
             .flip();
-    admitted = admissionCheck.test(initialBytes.duplicate());
+    admitted = admissionCheck.getAsBoolean();
     if (admitted) {
       inbound.open(server.loop(), this, /* maxFrameBytes= */ 0);
       server.loop().schedule(0, this::connectToServer);
@@ -90,19 +109,13 @@ final class ProxyConnection implements FramedConnection.UnframedHandler {
   }
 
   private void connectToServer() {
-    try {
-      FramedConnection outbound =
-          new FramedConnection(SocketChannel.open(), server.tls().get(), inbound::fail);
-      outbound.registerWith(server.loop());
-      outbound.startHandshake(new ResponseHandler(outbound), server.address());
-      outbound.closed().thenAccept(inbound::close);
+    FramedConnection outbound = server.connect(inbound, ResponseHandler::new);
+    if (outbound != null) {
       inbound.closed().thenAccept(outbound::close);
-    } catch (IOException e) {
-      inbound.fail(e.toString());
     }
   }
 
-  private static void forward(ByteBuffer bytes, FramedConnection destination) {
+  static void forward(ByteBuffer bytes, FramedConnection destination) {
     if (bytes.hasRemaining()) {
       destination.send(
           new FrameFormat.Frame(FrameFormat.copyRemaining(bytes), FrameFormat.EMPTY_BUFFER));
@@ -110,7 +123,7 @@ final class ProxyConnection implements FramedConnection.UnframedHandler {
   }
 
   /** Pauses reading, for increasing times, while the other side still has unsent bytes. */
-  private static final class ReadBackoff {
+  static final class ReadBackoff {
     private long blockedNanos;
 
     /**

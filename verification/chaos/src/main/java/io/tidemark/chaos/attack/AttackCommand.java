@@ -48,7 +48,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "attack",
     description = {
-      "Writes at a fixed rate while a hostile client attacks the data, liveness, client and Kafka"
+      "Writes at a fixed rate while a hostile client attacks the data, liveness, client, Kafka and management"
           + " ports of nodes with heaps of 256 MB; with TLS also Artery's. It needs --security secret or tls, and Linux.",
       "The attacker first floods the controller's node. Then it attacks during every other second, and the write latency is reported with and without the attack."
     })
@@ -92,7 +92,19 @@ public final class AttackCommand implements Callable<Integer> {
     parameters.put("seed", seed);
     duration.addTo(parameters);
     cluster.addTo(parameters);
-    return BenchmarkRunner.execute(cluster, parameters, this::jvmOptionsOf, this::measure);
+    var nodeOptions =
+        new BenchCluster.NodeOptions() {
+          @Override
+          public List<String> of(NodeProcesses nodes, int id) {
+            return jvmOptionsOf(nodes, id);
+          }
+
+          @Override
+          public void prepare(NodeProcesses nodes) {
+            nodes.withHttp();
+          }
+        };
+    return BenchmarkRunner.execute(cluster, parameters, nodeOptions, this::measure);
   }
 
   private List<String> jvmOptionsOf(NodeProcesses nodes, int id) {
@@ -127,6 +139,7 @@ public final class AttackCommand implements Callable<Integer> {
                   bench.processes().system(),
                   List.of(bench.nodes().clientAddresses().get(topic.controllerId() - 1)))
               .describeCluster());
+      new ManagementPortAttack(bench.nodes().httpAddressOf(topic.controllerId())).run(results);
       bench.progress().printMessage("attacking all nodes");
       attack(bench, attacker, duration.warmup());
       compareLatencies(bench, attacker, acks, results);

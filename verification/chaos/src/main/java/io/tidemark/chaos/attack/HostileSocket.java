@@ -122,6 +122,11 @@ final class HostileSocket implements AutoCloseable {
     return ByteBuffer.wrap(frame);
   }
 
+  /** Returns all bytes that arrive until the node closes the connection. */
+  byte[] receiveUntilClosed() throws IOException {
+    return socket.getInputStream().readAllBytes();
+  }
+
   /**
    * Returns the first bytes that were sent on this connection, as an eavesdropper would see them.
    */

@@ -18,6 +18,7 @@ import io.tidemark.machines.internal.codec.schema.SchemaHistory;
 import io.tidemark.machines.internal.codec.schema.StructuralEquality;
 import io.tidemark.machines.internal.codec.schema.TypeIntrospection;
 import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.serialization.internal.SerializerInputCheck;
 import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -64,6 +65,7 @@ public final class AkkaSerializerBindings {
   /** Akka's serialization extension, or null if there is no actor system and thus no binding. */
   private final @Nullable Serialization serialization;
 
+  private final @Nullable SerializerInputCheck inputCheck;
   private final ClassLoader loader;
   private final Map<Class<?>, Optional<Serializer>> bindings = new ConcurrentHashMap<>();
 
@@ -82,6 +84,7 @@ public final class AkkaSerializerBindings {
 
   private AkkaSerializerBindings(@Nullable Serialization serialization, ClassLoader loader) {
     this.serialization = serialization;
+    this.inputCheck = serialization == null ? null : new SerializerInputCheck(serialization);
     this.loader = loader;
   }
 
@@ -147,26 +150,32 @@ public final class AkkaSerializerBindings {
   }
 
   /**
-   * Validates a label from a client, which could otherwise select any serializer, or name any class
-   * in the manifest, and have the node instantiate it.
+   * Validates a value from a client, which could otherwise select any serializer, name any class in
+   * the manifest and have the node instantiate it, or make the serializer exhaust the memory.
    */
-  void validateUntrustedLabel(String label, Class<?> type, SchemaHistory changes) {
+  void validateUntrusted(String label, byte[] bytes, Class<?> type, SchemaHistory changes) {
     String[] parts = label.split(":", 3);
     Serializer boundSerializer = serializerFor(type);
-    if (boundSerializer == null || boundSerializer.identifier() != Integer.parseInt(parts[0])) {
+    if (inputCheck == null
+        || boundSerializer == null
+        || boundSerializer.identifier() != Integer.parseInt(parts[0])) {
       throw unknownSerializer(parts[0]);
     }
-    Manifest manifest = new Manifest(type, parts[2]);
+    validateManifest(new Manifest(type, parts[2]), changes);
+    inputCheck.check(boundSerializer, parts[2], bytes);
+  }
+
+  private void validateManifest(Manifest manifest, SchemaHistory changes) {
     if (validatedManifests.contains(manifest)) {
       return;
     }
     // "[L" begins the name of an array class, which would hide the name of its element class.
-    if (parts[2].length() > MAX_MANIFEST_LENGTH
-        || parts[2].contains("[L")
-        || classesNamedBy(manifest).anyMatch(it -> !isNameOf(type, it, changes))) {
+    if (manifest.text().length() > MAX_MANIFEST_LENGTH
+        || manifest.text().contains("[L")
+        || classesNamedBy(manifest).anyMatch(it -> !isNameOf(manifest.type(), it, changes))) {
       throw new CodecException(
           "the manifest '%.200s' names another class; declare a former name with SchemaChange.renameClass",
-          parts[2]);
+          manifest.text());
     }
     if (validatedManifests.size() < MAX_VALIDATED_MANIFESTS) {
       validatedManifests.add(manifest);

@@ -342,8 +342,11 @@ public final class ValueCodec {
     Payload payload = factory.bindings.write(serializer, name + '#', value, storedClass);
     if (isUntrusted) {
       // Check on writing too, or a timer could store a command that is rejected when it fires.
-      factory.bindings.validateUntrustedLabel(
-          payload.type().substring(name.length() + 1), storedClass, factory.changes);
+      factory.bindings.validateUntrusted(
+          payload.type().substring(name.length() + 1),
+          ScalarFormat.bytesOf(payload.bytes().duplicate()),
+          storedClass,
+          factory.changes);
     }
     return payload;
   }
@@ -404,12 +407,13 @@ public final class ValueCodec {
             : versionOf(nameAndVersion.substring(versionStart), bytes);
     if (serializerStart >= 0) {
       Class<?> boundClass = version.cases().caseNamed(name).type().getRawClass();
+      String serializerLabel = label.substring(serializerStart + 1);
+      byte[] serialized = ScalarFormat.bytesOf(bytes);
       if (isUntrusted) {
-        factory.bindings.validateUntrustedLabel(
-            label.substring(serializerStart + 1), boundClass, factory.changes);
+        factory.bindings.validateUntrusted(
+            serializerLabel, serialized, boundClass, factory.changes);
       }
-      return factory.bindings.read(
-          label.substring(serializerStart + 1), ScalarFormat.bytesOf(bytes), boundClass);
+      return factory.bindings.read(serializerLabel, serialized, boundClass);
     }
     JsonFormat format =
         name.isEmpty() && version.impliedFormat() != null

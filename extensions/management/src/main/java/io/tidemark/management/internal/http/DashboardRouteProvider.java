@@ -99,9 +99,12 @@ public final class DashboardRouteProvider implements ManagementRouteProvider {
     Route routes =
         routes(principal, configuredPrincipal.isEmpty() ? permissions : Permissions.OVERVIEW)
             .withoutLogin();
-    // Check the Host header to prevent DNS rebinding, in which a malicious website resolves its own
-    // name to the loopback address.
-    return Directives.extractHost(host -> !isLocal || isLoopback(host) ? routes : rejection);
+    if (!isLocal) {
+      return new AllowedHosts(config).guard(() -> routes, DashboardRoutes::rejectAll);
+    }
+    // On a loopback address, visitors may have all permissions, so the check against DNS rebinding
+    // is stricter, and also rejects the node's other names and addresses.
+    return Directives.extractHost(host -> isLoopback(host) ? routes : rejection);
   }
 
   private static boolean isLoopback(String host) {

@@ -14,6 +14,7 @@ final class ManagementSettingsCheck implements SettingsCheck {
   public void validate(Config config, ClassLoader classes) {
     SettingsReader settings = new SettingsReader(config);
     new DashboardLogin(settings);
+    new AllowedHosts(config);
     settings.getString("tidemark.management.principal");
     settings.getMillis(
         "tidemark.management.group-stalled-after", Duration.ofMillis(1), Duration.ofDays(365));

@@ -11,6 +11,7 @@ import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.security.ConnectionLimits;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.StandardSocketOptions;
 import java.nio.ByteBuffer;
@@ -489,9 +490,13 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     return protocolVersion;
   }
 
-  /** Returns the peer's IP address. */
+  public InetAddress peerAddress() {
+    return socket.socket().getInetAddress();
+  }
+
+  /** Returns the peer's IP address as text. */
   public String peerHost() {
-    return socket.socket().getInetAddress().getHostAddress();
+    return peerAddress().getHostAddress();
   }
 
   /** Returns the TLS session, or null for plain TCP. */

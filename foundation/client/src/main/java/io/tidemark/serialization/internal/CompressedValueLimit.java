@@ -1,0 +1,81 @@
+package io.tidemark.serialization.internal;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.zip.GZIPInputStream;
+
+/**
+ * Limits the size to which Akka's Jackson serializer may decompress a value. That serializer
+ * decompresses whatever begins like gzip or like its own format for LZ4, regardless of its
+ * settings. The limit is that of a batch with the default settings: 1 MiB, or 64 times the
+ * compressed size if that is more, but at most 16 MiB.
+ */
+final class CompressedValueLimit {
+  private static final long MIN_LIMIT_BYTES = 1 << 20;
+  private static final long MAX_LIMIT_BYTES = 16 << 20;
+  private static final long MAX_RATIO = 64;
+
+  private static final short GZIP_MAGIC = 0x1f8b;
+
+  /** Precedes the decompressed size, which the serializer allocates before it reads any data. */
+  private static final int LZ4_MAGIC = 0x87d96df6;
+
+  private CompressedValueLimit() {}
+
+  /**
+   * Verifies that a value is not compressed, or stays within the limit.
+   *
+   * @throws IllegalArgumentException otherwise
+   */
+  static void check(byte[] bytes) {
+    if (bytes.length < 2 * Integer.BYTES) {
+      return;
+    }
+    long limit = Math.min(Math.max(MIN_LIMIT_BYTES, MAX_RATIO * bytes.length), MAX_LIMIT_BYTES);
+    ByteBuffer header = ByteBuffer.wrap(bytes);
+    long size = 0;
+    if (header.getInt(0) == LZ4_MAGIC) {
+      size = Integer.toUnsignedLong(header.getInt(Integer.BYTES));
+    } else if (header.getShort(0) == GZIP_MAGIC) {
+      size = measureGzip(bytes, limit);
+    }
+    if (size > limit) {
+      throw new IllegalArgumentException(
+          "the value of %s bytes would decompress to more than %s bytes; make it smaller, or disable the serializer's compression"
+              .formatted(bytes.length, limit));
+    }
+  }
+
+  /** Returns how many bytes the serializer would get, but stops counting beyond the limit. */
+  private static long measureGzip(byte[] bytes, long limit) {
+    try (var in = new SingleMemberGzip(bytes)) {
+      return in.skip(limit + 1);
+    } catch (IOException malformed) {
+      // The serializer would fail at the same place, which is within the limit. Or it is an
+      // application's serializer, whose bytes only happen to begin like gzip.
+      return 0;
+    }
+  }
+
+  /** The JDK's stream calls itself for each further member, so many members overflow the stack. */
+  private static final class SingleMemberGzip extends GZIPInputStream {
+    private boolean isReading;
+
+    SingleMemberGzip(byte[] bytes) throws IOException {
+      super(new ByteArrayInputStream(bytes));
+    }
+
+    @Override
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+      if (isReading) {
+        throw new IllegalArgumentException(
+            "the value has several gzip members; compress it as one");
+      }
+      isReading = true;
+      int count = super.read(buffer, offset, length);
+      isReading = false;
+      return count;
+    }
+  }
+}
