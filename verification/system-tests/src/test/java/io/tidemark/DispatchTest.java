@@ -136,7 +136,7 @@ class DispatchTest {
               "BrokerTickSchedule BrokerInput",
               "all others are news",
               "ControllerMoved ShutdownRequested LogQuarantined RepairProgressed MetadataChanged PeerDied"
-                  + " RangeFetched RangeRequested ReplicaErased TopicRequested"),
+                  + " PeerReached RangeFetched RangeRequested ReplicaErased TopicRequested"),
           new Exemption("QuorumMessageFilter Verdict", "it needs nothing", "Drop"),
           new Exemption(
               "LogFileEffectExecutor BrokerEffect",
