@@ -27,6 +27,7 @@ import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.PreciseTimer;
 import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
+import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.BrokerMessage.AskController;
@@ -104,6 +105,13 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private long drainStartedAt;
 
   private Map<Integer, String> brokerAddresses = Map.of();
+
+  /** The offset of the metadata that the core has. */
+  private long metadataOffset = MetadataOffsets.NONE;
+
+  /** The client's number of topic changes when {@link #metadataOffset} was last checked. */
+  private long checkedTopicChanges;
+
   private long nextFlushToken;
 
   /** The number of records that have been passed to the core. */
@@ -200,6 +208,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private void handleQueueItem(SendQueueItem item) {
     if (item instanceof OutgoingRecord record) {
       submittedCount++;
+      checkForTopicChange();
       try {
         executeAll(core.send(record, drainStartedAt));
       } catch (RuntimeException e) {
@@ -217,6 +226,17 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     }
   }
 
+  /** Tells the core if the client has changed the topic since the core's metadata was current. */
+  private void checkForTopicChange() {
+    long topicChanges = nodes.metadata().topicChangeCount();
+    if (topicChanges != checkedTopicChanges) {
+      checkedTopicChanges = topicChanges;
+      if (nodes.metadata().hasChangedSince(topic, metadataOffset)) {
+        core.handleTopicChanged();
+      }
+    }
+  }
+
   private Behavior<Command> onProduceResponseReceived(ProduceResponseReceived received) {
     ReplicaMessage.Reply reply = received.reply();
     return execute(
@@ -227,6 +247,13 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     TopicDescribed metadata = described.topic();
     if (metadata.error() != ErrorCode.NONE) {
       return execute(core.handleAuthorizationFailure(metadata.error(), metadata.explainError()));
+    }
+    if (nodes.metadata().hasChangedSince(topic, metadata.metadataOffset())) {
+      // The change was made while this description waited in the mailbox.
+      return this;
+    }
+    if (metadata.topicId() != null) {
+      metadataOffset = metadata.metadataOffset();
     }
     brokerAddresses = metadata.brokers();
     core.offerFirstProducerId(firstProducerId.get());

@@ -104,7 +104,8 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<UUID> createTopic(NewTopic topic) {
     CreateTopic request = topic.toRequest(/* validateOnly= */ false);
-    return pool.deliver(sendChange(topic.name(), request).thenApply(done -> request.topicId()));
+    return pool.deliver(
+        sendTopicChange(topic.name(), request).thenApply(done -> request.topicId()));
   }
 
   /** Fails as {@link #createTopic} would, but creates nothing. */
@@ -164,7 +165,8 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Done> createPartitions(
       String topic, int total, List<List<Integer>> assignment) {
-    return pool.deliver(sendChange(topic, new CreatePartitions(topic, total, assignment, false)));
+    return pool.deliver(
+        sendTopicChange(topic, new CreatePartitions(topic, total, assignment, false)));
   }
 
   /**
@@ -186,7 +188,7 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Done> alterTopicConfigs(
       String topic, Map<String, String> set, List<String> reset) {
-    return pool.deliver(sendChange(topic, new AlterTopicConfigs(topic, set, reset, false)));
+    return pool.deliver(sendTopicChange(topic, new AlterTopicConfigs(topic, set, reset, false)));
   }
 
   /** Makes the partition's first replica its leader. Fails when that replica is not in sync. */
@@ -288,10 +290,20 @@ public final class TidemarkAdmin {
   }
 
   private CompletionStage<Done> sendDeletion(TopicDescription topic, ControllerRequest request) {
-    return sendChange(topic.topic(), request)
+    return sendTopicChange(topic.topic(), request)
         .thenApply(
             done -> {
               nodes.metadata().recordDeletion(topic.topicId());
+              return done;
+            });
+  }
+
+  /** Sends a change that affects how the client's producers partition and batch their records. */
+  private CompletionStage<Done> sendTopicChange(String topic, ControllerRequest request) {
+    return sendChange(topic, request)
+        .thenApply(
+            done -> {
+              nodes.metadata().recordTopicChange(topic);
               return done;
             });
   }

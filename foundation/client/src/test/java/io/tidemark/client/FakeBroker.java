@@ -8,6 +8,8 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.ProducerIdGiven;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
@@ -39,7 +41,6 @@ final class FakeBroker {
   static final int MAX_BATCH_BYTES = 4_000;
   private static final int ID = 1;
 
-  private final int partitions;
   private final String address;
   private final List<Ask> withheldRequests = new ArrayList<>();
   private final List<Record> written = new ArrayList<>();
@@ -58,6 +59,8 @@ final class FakeBroker {
   private int pendingRecords;
   private int maxPendingRecords;
   private long nextProducerId;
+  private int partitions;
+  private long metadataOffset = 1;
 
   /** What an actor system needs for it, before anything else. */
   static Config config(String more) {
@@ -107,6 +110,10 @@ final class FakeBroker {
         .onMessage(
             AskController.class,
             request -> {
+              if (request.request() instanceof CreatePartitions) {
+                addPartition(request);
+                return Behaviors.same();
+              }
               idRequests.add(request);
               while (hasController && idRequests.size() > (delaysProducerIds ? 1 : 0)) {
                 AskController oldest = idRequests.remove(0);
@@ -116,6 +123,13 @@ final class FakeBroker {
               return Behaviors.same();
             })
         .build();
+  }
+
+  private void addPartition(AskController request) {
+    partitions++;
+    metadataOffset++;
+    var done = new ControllerResponse.Done(ErrorCode.NONE);
+    request.replyTo().tell(new ControllerAnswered(request.requestId(), done, metadataOffset));
   }
 
   private TopicDescribed description(String topic) {
@@ -130,7 +144,7 @@ final class FakeBroker {
         Map.of(ID, address),
         all,
         ID,
-        /* metadataOffset= */ 1);
+        metadataOffset);
   }
 
   private Behavior<ReplicaMessage> replica() {

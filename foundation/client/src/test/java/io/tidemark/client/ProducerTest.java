@@ -163,6 +163,19 @@ class ProducerTest {
   }
 
   @Test
+  void a_running_producer_uses_a_partition_as_soon_as_its_client_has_added_it() throws Exception {
+    TidemarkClient client = broker.client(kit.system());
+    Producer<String, String> producer =
+        Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()));
+    var record = new ProducerRecord<>("orders", "key2", "tea");
+    assertEquals(0, get(producer.send(record)).partition());
+
+    get(client.admin().createPartitions("orders", 2, List.of()));
+
+    assertEquals(1, get(producer.send(record)).partition());
+  }
+
+  @Test
   void a_running_producer_writes_to_another_topic_while_no_controller_responds() throws Exception {
     Producer<String, String> producer = Producer.create(settings);
     get(producer.send(record("tea")));

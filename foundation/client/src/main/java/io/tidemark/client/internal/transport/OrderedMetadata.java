@@ -10,6 +10,7 @@ import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
 import java.util.OptionalLong;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ public final class OrderedMetadata {
   private final MetadataOrder order = new MetadataOrder();
   private final Supplier<CompletionStage<ControllerAnswered>> askQuorum;
   private final long originNanos = System.nanoTime();
+  private final AtomicLong topicChangeCount = new AtomicLong();
 
   /**
    * Creates the view of a new client, which accepts any metadata.
@@ -83,6 +85,25 @@ public final class OrderedMetadata {
   /** Returns whether the client has seen newer metadata than that at this offset. */
   public synchronized boolean isOutdated(long metadataOffset) {
     return order.isOutdated(metadataOffset);
+  }
+
+  /** Makes the client's producers look up a topic that it has just changed before they use it. */
+  public synchronized void recordTopicChange(String topic) {
+    order.recordTopicChange(topic);
+    topicChangeCount.incrementAndGet();
+  }
+
+  /**
+   * Returns how often the client has changed a topic. This takes no lock, so a producer can check
+   * for each record whether it must call {@link #hasChangedSince}.
+   */
+  public long topicChangeCount() {
+    return topicChangeCount.get();
+  }
+
+  /** Returns whether metadata at this offset may lack one of the client's changes of the topic. */
+  public synchronized boolean hasChangedSince(String topic, long metadataOffset) {
+    return metadataOffset != MetadataOffsets.NONE && order.hasChangedSince(topic, metadataOffset);
   }
 
   /** Keeps the client's producers and readers away from a topic that it has just deleted. */

@@ -3,7 +3,9 @@ package io.tidemark.client.internal.core.metadata;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
+import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
@@ -27,10 +29,16 @@ public final class MetadataOrder {
   /** How long all metadata must be too old before the client asks the quorum, or asks it again. */
   static final long CONFIRM_AFTER_NANOS = SECONDS.toNanos(2);
 
-  private static final int MAX_DELETED_TOPICS = 1_000;
+  private static final int MAX_TOPICS = 1_000;
 
   /** The IDs of the last topics that this client has deleted, oldest first. */
   private final Set<UUID> deletedTopics = new LinkedHashSet<>();
+
+  /** The offsets that include this client's last changes of topics, by name, oldest first. */
+  private final Map<String, Long> topicChanges = new LinkedHashMap<>();
+
+  /** The offset that includes the changes for which {@link #topicChanges} had no room. */
+  private long evictedChangesOffset;
 
   private long knownOffset;
 
@@ -68,10 +76,29 @@ public final class MetadataOrder {
     knownOffset = Math.max(knownOffset, metadataOffset);
   }
 
+  /**
+   * Records that this client has created or deleted a topic, or changed its partition count or
+   * settings. Call {@link #recordChange} first.
+   */
+  public void recordTopicChange(String topic) {
+    topicChanges.remove(topic);
+    topicChanges.put(topic, knownOffset);
+    if (topicChanges.size() > MAX_TOPICS) {
+      String oldest = topicChanges.keySet().iterator().next();
+      evictedChangesOffset = topicChanges.getOrDefault(oldest, knownOffset);
+      topicChanges.remove(oldest);
+    }
+  }
+
+  /** Returns whether metadata at this offset may lack one of the client's changes of the topic. */
+  public boolean hasChangedSince(String topic, long metadataOffset) {
+    return metadataOffset < topicChanges.getOrDefault(topic, evictedChangesOffset);
+  }
+
   /** Records that this client has deleted a topic. Call {@link #recordChange} first. */
   public void recordDeletion(UUID topicId) {
     deletedTopics.add(topicId);
-    if (deletedTopics.size() > MAX_DELETED_TOPICS) {
+    if (deletedTopics.size() > MAX_TOPICS) {
       deletedTopics.remove(deletedTopics.iterator().next());
     }
   }
@@ -111,6 +138,8 @@ public final class MetadataOrder {
     // If the client has moved on since it asked, this response is itself outdated.
     if (knownOffset == offsetToConfirm) {
       knownOffset = Math.min(knownOffset, committedOffset);
+      evictedChangesOffset = Math.min(evictedChangesOffset, knownOffset);
+      topicChanges.replaceAll((topic, offset) -> Math.min(offset, knownOffset));
     }
   }
 }

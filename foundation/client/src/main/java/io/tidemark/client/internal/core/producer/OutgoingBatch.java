@@ -34,6 +34,7 @@ final class OutgoingBatch {
   private long baseOffset = -1;
 
   private boolean isCompleted;
+  private boolean isPartitionedByKey;
 
   OutgoingBatch(RecordBatchBuilder builder, int expectedRecords, long createdAt) {
     this.builder = builder;
@@ -45,6 +46,12 @@ final class OutgoingBatch {
     builder().append(record.timestamp, record.key, record.value, record.headers);
     callbacks.add(record.callback);
     reservedBytes += record.bytes;
+    isPartitionedByKey |= record.partition < 0 && record.key != null;
+  }
+
+  /** Returns whether a record is in this batch because of its key's hash. */
+  boolean isPartitionedByKey() {
+    return isPartitionedByKey;
   }
 
   /** Returns the builder of a batch that is still being filled. */

@@ -187,9 +187,19 @@ final class PartitionBatchQueue {
 
   /**
    * Forgets the leader after the topic was deleted and created again, because leader epochs then
-   * start over.
+   * start over. The pending batches go to the new topic, unless it lacks this partition or may
+   * assign their keys to other partitions. Then they fail.
    */
-  void handleTopicRecreated() {
+  void handleTopicRecreated(
+      int oldPartitionCount, int newPartitionCount, List<ProducerEffect> effects) {
+    if (partition >= newPartitionCount
+        || (newPartitionCount != oldPartitionCount
+            && incompleteBatches().anyMatch(OutgoingBatch::isPartitionedByKey))) {
+      failPending(
+          ErrorCode.UNKNOWN_TOPIC_ID,
+          "the topic was deleted and created again with another number of partitions; send the record again if it belongs in the new topic",
+          effects);
+    }
     leaderId = -1;
     leaderEpoch = -1;
     leaderKnowsProducer = false;

@@ -80,6 +80,9 @@ public final class ProducerCore {
   private @Nullable TransactionalProducer transaction;
   private int maxBatchBytes;
 
+  /** False until the topic is found, and from a change by this client until the next metadata. */
+  private boolean hasCurrentMetadata;
+
   /**
    * The topic's current number of partitions. There are more queues than this if the topic was
    * created again with fewer partitions.
@@ -123,13 +126,22 @@ public final class ProducerCore {
    * is unknown waits for metadata first.
    */
   public List<ProducerEffect> send(OutgoingRecord record, long now) {
-    if (topicId == null || record.partition >= partitionCount) {
+    if (!hasCurrentMetadata || record.partition >= partitionCount) {
       awaitingMetadata.add(new DeferredRecord(record, now));
       List<ProducerEffect> effects = new ArrayList<>();
       maybeRequestMetadata(now, effects);
       return effects;
     }
     return append(record, now);
+  }
+
+  /**
+   * Makes further records wait for new metadata, because the producer's own client has changed the
+   * topic. The number of partitions or the maximum batch size may be different now.
+   */
+  public void handleTopicChanged() {
+    hasCurrentMetadata = false;
+    nextMetadataRequestAt = 0;
   }
 
   /** Chooses the record's partition and appends the record to a batch, unless it is too large. */
@@ -261,8 +273,11 @@ public final class ProducerCore {
       return effects;
     }
     if (topicId != null && !topicId.equals(newTopicId)) {
-      queues.forEach(PartitionBatchQueue::handleTopicRecreated);
+      for (PartitionBatchQueue queue : queues) {
+        queue.handleTopicRecreated(partitionCount, partitions.size(), effects);
+      }
     }
+    hasCurrentMetadata = true;
     partitionCount = partitions.size();
     topicId = newTopicId;
     maxBatchBytes = newMaxBatchBytes;
@@ -310,7 +325,7 @@ public final class ProducerCore {
   }
 
   private String notFoundMessage() {
-    if (topicId == null) {
+    if (!hasCurrentMetadata) {
       return "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
           .formatted(topic, settings.deliveryTimeout());
     }
@@ -411,7 +426,7 @@ public final class ProducerCore {
         effects.add(
             rejectionOf(
                 deferred.record(),
-                topicId == null ? -1 : deferred.record().partition,
+                hasCurrentMetadata ? deferred.record().partition : -1,
                 error,
                 reason));
       } else {
@@ -437,7 +452,7 @@ public final class ProducerCore {
     String notFound =
         "%s before topic '%s' was found; check that it exists".formatted(reason, topic);
     failDeferred(
-        Long.MAX_VALUE, ErrorCode.CLIENT_CLOSED, topicId == null ? notFound : reason, effects);
+        Long.MAX_VALUE, ErrorCode.CLIENT_CLOSED, hasCurrentMetadata ? reason : notFound, effects);
     queues.forEach(queue -> queue.failPending(ErrorCode.CLIENT_CLOSED, reason, effects));
     flushes.completeFinished(effects);
     return effects;

@@ -17,6 +17,29 @@ class MetadataOrderTest {
   }
 
   @Test
+  void a_change_of_a_topic_outdates_only_that_topics_metadata_until_a_restore_takes_it_back() {
+    order.recordChange(10);
+    order.recordTopicChange("changed");
+
+    assertThat(order.hasChangedSince("changed", 9)).isTrue();
+    assertThat(order.hasChangedSince("changed", 10)).isFalse();
+    assertThat(order.hasChangedSince("other", 9)).isFalse();
+
+    order.handleConfirmation(10, 5);
+    assertThat(order.hasChangedSince("changed", 5)).isFalse();
+  }
+
+  @Test
+  void a_change_of_a_topic_still_counts_after_thousands_of_other_topics_were_changed() {
+    for (int i = 1; i <= 2_000; i++) {
+      order.recordChange(i);
+      order.recordTopicChange("topic-" + i);
+    }
+
+    assertThat(order.hasChangedSince("topic-1", 0)).isTrue();
+  }
+
+  @Test
   void metadata_is_rejected_only_if_it_is_older_than_accepted_metadata() {
     assertThat(accepts(10)).isTrue();
 

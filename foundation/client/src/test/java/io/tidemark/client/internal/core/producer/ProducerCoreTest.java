@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Flushed;
+import io.tidemark.client.internal.core.producer.ProducerEffect.RequestMetadata;
 import io.tidemark.client.internal.core.producer.ProducerEffect.RequestProducerId;
 import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Succeeded;
@@ -228,6 +229,56 @@ class ProducerCoreTest {
     producer.reject(second, ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER);
 
     assertEquals(1, producer.drainEffects(RequestProducerId.class).size());
+  }
+
+  @Test
+  void after_its_client_has_changed_the_topic_a_record_waits_for_the_new_partition_count() {
+    producer.core.handleTopicChanged();
+
+    producer.sendWithKey("key0");
+    assertTrue(producer.drainSentBatches().isEmpty());
+    assertEquals(1, producer.drainEffects(RequestMetadata.class).size());
+    producer.setPartitionCount(4);
+
+    assertEquals(2, producer.drainSentBatches().get(0).request().partition().partition());
+  }
+
+  @Test
+  void a_batch_fails_at_once_if_the_recreated_topic_lacks_its_partition() {
+    producer.setPartitionCount(2);
+    producer.send(1, "a");
+
+    producer.recreateTopic();
+    producer.setPartitionCount(1);
+
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, producer.drainEffects(Failed.class).get(0).error());
+    assertTrue(producer.core.isIdle());
+  }
+
+  @Test
+  void a_batch_with_keys_follows_a_recreated_topic_only_if_the_partition_count_is_the_same() {
+    producer.sendWithKey("key0");
+    producer.drainSentBatches();
+
+    producer.recreateTopic();
+    producer.setPartitionCount(1);
+    assertEquals(1, producer.drainSentBatches().size());
+
+    producer.recreateTopic();
+    producer.setPartitionCount(4);
+    assertTrue(producer.drainSentBatches().isEmpty());
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_ID, producer.drainEffects(Failed.class).get(0).error());
+  }
+
+  @Test
+  void a_batch_for_an_explicit_partition_follows_a_recreated_topic_that_has_this_partition() {
+    producer.send(0, "a");
+    producer.drainSentBatches();
+
+    producer.recreateTopic();
+    producer.setPartitionCount(4);
+
+    assertEquals(1, producer.drainSentBatches().size());
   }
 
   @Test

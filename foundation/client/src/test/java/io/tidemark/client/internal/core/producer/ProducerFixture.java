@@ -116,6 +116,13 @@ public final class ProducerFixture {
     return token;
   }
 
+  /** Sends a record whose key selects the partition. */
+  void sendWithKey(String key) {
+    ByteBuffer bytes = StandardCharsets.UTF_8.encode(key);
+    effects.addAll(
+        core.send(outgoing(new ProducerRecord<>("topic", bytes, bytes), nextToken++), now));
+  }
+
   public static OutgoingRecord outgoing(
       ProducerRecord<ByteBuffer, ByteBuffer> record, long number) {
     return new OutgoingRecord(
