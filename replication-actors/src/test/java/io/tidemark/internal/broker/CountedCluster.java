@@ -76,7 +76,7 @@ final class CountedCluster {
 
   /** Returns when all replicas are idle. */
   CountedCluster(int partitions) {
-    control(new ControllerInput.Activated(1, image, 0));
+    control(new ControllerInput.Activated(1, image, 0, /* wallClockMs= */ 0));
     tickController();
     List.of(1, 2, 3).forEach(id -> nodes.put(id, new Node(id, new HashMap<>())));
     advanceNanos(SECOND);

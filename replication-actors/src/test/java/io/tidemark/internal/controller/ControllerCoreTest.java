@@ -30,10 +30,13 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaderStarted;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.time.Duration;
+import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class ControllerCoreTest {
@@ -369,10 +372,30 @@ class ControllerCoreTest {
   }
 
   @Test
+  void after_all_disks_were_reset_to_a_snapshot_no_producer_id_is_assigned_again() {
+    long noon = Instant.parse("2027-03-01T12:00:00Z").toEpochMilli();
+
+    List<Long> lost = producerIdsFromSnapshot(noon);
+
+    assertTrue(Collections.disjoint(lost, producerIdsFromSnapshot(noon + 1_000)));
+  }
+
+  /** Returns the first IDs of a controller that always starts from the same metadata. */
+  private static List<Long> producerIdsFromSnapshot(long wallClockMs) {
+    ControllerFixture controller = ControllerFixture.withBrokers(1);
+    controller.send(new Activated(2, controller.image, controller.image.nextOffset(), wallClockMs));
+    return Stream.generate(() -> (ProducerIdGiven) controller.request(new InitProducerId()))
+        .limit(200)
+        .map(ProducerIdGiven::producerId)
+        .toList();
+  }
+
+  @Test
   void a_new_controller_gives_every_broker_a_full_session() {
     ControllerFixture controller = ControllerFixture.withBrokers(1);
     controller.now += 10 * SECOND;
-    controller.send(new Activated(2, controller.image, controller.image.nextOffset()));
+    controller.send(
+        new Activated(2, controller.image, controller.image.nextOffset(), /* wallClockMs= */ 0));
     controller.tickAt(controller.now + 2 * SECOND);
     assertEquals(false, controller.image.brokers().get(1).fenced());
     controller.tickAt(controller.now + 1);
@@ -435,7 +458,8 @@ class ControllerCoreTest {
     assertEquals(new ProducerIdGiven(ErrorCode.NONE, 0), controller.request(new InitProducerId()));
     assertEquals(new ProducerIdGiven(ErrorCode.NONE, 1), controller.request(new InitProducerId()));
     assertEquals(1, controller.batches.size());
-    controller.send(new Activated(2, controller.image, controller.image.nextOffset()));
+    controller.send(
+        new Activated(2, controller.image, controller.image.nextOffset(), /* wallClockMs= */ 0));
     for (int id = 1_000; id <= 2_000; id++) {
       assertEquals(
           new ProducerIdGiven(ErrorCode.NONE, id), controller.request(new InitProducerId()));

@@ -124,7 +124,7 @@ public final class ControllerFixture {
                 ? new LeaderStarted(1, 1)
                 : new MetadataRecord.FeatureLevelSet(table.levels().get(level)));
     core = new ControllerCore(settings, own, table, it -> planner.apply(it));
-    send(new Activated(1, image, image.nextOffset()));
+    send(new Activated(1, image, image.nextOffset(), /* wallClockMs= */ 0));
   }
 
   /** Registered and unfenced brokers with these ids. */
@@ -262,7 +262,7 @@ public final class ControllerFixture {
 
   /** Replaces the controller with one that knows only the metadata log. */
   public void failOver() {
-    send(new Activated(2, image, image.nextOffset()));
+    send(new Activated(2, image, image.nextOffset(), /* wallClockMs= */ 0));
   }
 
   /** Two ticks: the answers to what the first one asks are there at the second. */

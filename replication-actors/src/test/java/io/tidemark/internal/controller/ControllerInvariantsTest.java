@@ -110,7 +110,11 @@ class ControllerInvariantsTest {
 
     private void activateAnother() {
       controller.send(
-          new Activated(++quorumEpoch, controller.image, controller.image.nextOffset()));
+          new Activated(
+              ++quorumEpoch,
+              controller.image,
+              controller.image.nextOffset(),
+              /* wallClockMs= */ 0));
     }
 
     private void reassign(PartitionId partition) {

@@ -45,7 +45,8 @@ class MetadataSnapshotCodecTest {
     MetadataImage image = loaded();
 
     controller.image = image;
-    controller.send(new ControllerInput.Activated(2, image, image.nextOffset()));
+    controller.send(
+        new ControllerInput.Activated(2, image, image.nextOffset(), /* wallClockMs= */ 0));
     controller.reportCrash(controller.state(partition).leader());
 
     assertEquals(2, controller.state(partition).isr().size());

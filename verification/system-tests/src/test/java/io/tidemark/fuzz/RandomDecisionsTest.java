@@ -91,7 +91,7 @@ class RandomDecisionsTest {
   private long now;
 
   private void start(int brokers) {
-    control(new ControllerInput.Activated(1, image, image.nextOffset()));
+    control(new ControllerInput.Activated(1, image, image.nextOffset(), /* wallClockMs= */ 0));
     for (int id = 1; id <= brokers; id++) {
       UUID own = new UUID(id, id);
       sendToController(

@@ -2,6 +2,7 @@ package io.tidemark.internal.record;
 
 import static java.util.stream.Collectors.groupingBy;
 
+import java.time.Instant;
 import java.util.Comparator;
 import java.util.List;
 import java.util.TreeMap;
@@ -25,7 +26,18 @@ public final class ProducerIds {
 
   public static final int MAX_PRINCIPAL = (1 << 23) - 1;
 
+  /** How many IDs {@link #firstIdAt} sets aside for each second. */
+  public static final int IDS_PER_SECOND = 256;
+
   private static final int COUNTER_BITS = 40;
+  private static final long CLOCK_ORIGIN_MS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
+
+  /**
+   * Keeps a clock that is far ahead from using up more than half of the IDs. The counter's highest
+   * bit is reserved for topics that are restored under a new name.
+   */
+  private static final long MAX_CLOCK_SECONDS = (1L << (COUNTER_BITS - 2)) / IDS_PER_SECOND;
+
   private static final int EVICTION_DIVISOR = 100;
 
   private ProducerIds() {}
@@ -33,6 +45,18 @@ public final class ProducerIds {
   /** Returns the producer ID with its principal number replaced by the given one. */
   public static long of(int principal, long producerId) {
     return ((long) principal << COUNTER_BITS) | (producerId & ((1L << COUNTER_BITS) - 1));
+  }
+
+  /**
+   * Returns the lowest ID for a controller that becomes active at this time. It exceeds the IDs of
+   * earlier controllers, even if the metadata has lost them, unless they assigned more than {@link
+   * #IDS_PER_SECOND} on average. The result stops rising in 2060.
+   *
+   * @param wallClockMs the time in ms since 1970
+   */
+  public static long firstIdAt(long wallClockMs) {
+    long elapsedMs = Math.max(0, wallClockMs - CLOCK_ORIGIN_MS);
+    return Math.min(elapsedMs, MAX_CLOCK_SECONDS * 1_000) * IDS_PER_SECOND / 1_000;
   }
 
   public static int principalOf(long producerId) {

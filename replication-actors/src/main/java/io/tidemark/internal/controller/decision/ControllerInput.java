@@ -19,8 +19,9 @@ public sealed interface ControllerInput {
    * @param epoch the quorum epoch
    * @param committed the metadata from all records before {@code nextOffset}
    * @param nextOffset offset of the next record that this controller will append
+   * @param wallClockMs this node's time in ms since 1970, from which producer IDs continue
    */
-  record Activated(int epoch, MetadataImage committed, long nextOffset)
+  record Activated(int epoch, MetadataImage committed, long nextOffset, long wallClockMs)
       implements ControllerInput {}
 
   /** This node no longer leads the quorum. */

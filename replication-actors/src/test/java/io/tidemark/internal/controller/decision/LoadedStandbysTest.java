@@ -89,7 +89,9 @@ class LoadedStandbysTest {
   void
       a_new_controller_keeps_waiting_for_the_new_standby_before_the_old_replica_has_sent_a_heartbeat() {
     host(2);
-    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    cluster.send(
+        new ControllerInput.Activated(
+            2, cluster.image, cluster.image.nextOffset(), /* wallClockMs= */ 0));
 
     assertEquals(List.of(2, 1), replicasAfterCatchingUp());
   }

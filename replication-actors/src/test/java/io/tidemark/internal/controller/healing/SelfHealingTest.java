@@ -623,7 +623,9 @@ class SelfHealingTest {
     cluster.heal();
     cluster.heal();
     assertEquals(List.of(1, 2), voters());
-    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    cluster.send(
+        new ControllerInput.Activated(
+            2, cluster.image, cluster.image.nextOffset(), /* wallClockMs= */ 0));
     cluster.heal();
     cluster.heal();
 
@@ -705,7 +707,9 @@ class SelfHealingTest {
     PartitionId orders = cluster.image.partitionsOf("orders").get(0);
     cluster.addVoters(1, 2, 3);
     cluster.image = ForcedQuorumRecovery.recover(cluster.image, cluster.voters, 3);
-    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    cluster.send(
+        new ControllerInput.Activated(
+            2, cluster.image, cluster.image.nextOffset(), /* wallClockMs= */ 0));
     cluster.register(1, /* incarnation= */ 2, /* clean= */ false, /* directory= */ 11);
     cluster.setLogEnd(1, /* lastEpoch= */ -1, /* endOffset= */ 0);
     for (int tick = 0; tick < 300; tick++) {

@@ -213,7 +213,8 @@ class BrokerLivenessTest {
     RevokeLease late = revocation(1, 2);
     controller.image = controller.image.apply(late.metadataOffset(), new LeaderStarted(1, 2));
     controller.send(
-        new ControllerInput.Activated(2, controller.image, controller.image.nextOffset()));
+        new ControllerInput.Activated(
+            2, controller.image, controller.image.nextOffset(), /* wallClockMs= */ 0));
 
     assertEquals(ErrorCode.INVALID_UPDATE_VERSION, controller.errorOf(late));
   }

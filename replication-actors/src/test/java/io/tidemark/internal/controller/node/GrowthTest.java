@@ -91,7 +91,7 @@ class GrowthTest {
   void target_replication_factors_survive_a_controller_start_from_a_snapshot() {
     long end = cluster.image.nextOffset();
     cluster.image = MetadataSnapshotCodec.load(MetadataSnapshotCodec.encode(cluster.image), end);
-    cluster.send(new ControllerInput.Activated(2, cluster.image, end));
+    cluster.send(new ControllerInput.Activated(2, cluster.image, end, /* wallClockMs= */ 0));
 
     start(2, 3);
 

@@ -36,7 +36,9 @@ class LostPartitionsTest {
 
   private void recoverOn(int survivor, PartitionId... removedLogs) {
     cluster.image = ForcedQuorumRecovery.recover(cluster.image, cluster.voters, survivor);
-    cluster.send(new ControllerInput.Activated(++run, cluster.image, cluster.image.nextOffset()));
+    cluster.send(
+        new ControllerInput.Activated(
+            ++run, cluster.image, cluster.image.nextOffset(), /* wallClockMs= */ 0));
     for (int id = 1; id <= 3; id++) {
       cluster.restartWithoutLogs(id, run, List.of(removedLogs));
       cluster.setLogEnd(id, /* lastEpoch= */ -1, /* endOffset= */ 0);

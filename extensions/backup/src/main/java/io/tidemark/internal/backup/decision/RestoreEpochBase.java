@@ -2,6 +2,7 @@ package io.tidemark.internal.backup.decision;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import io.tidemark.internal.record.ProducerIds;
 import java.time.Instant;
 
 /**
@@ -28,7 +29,6 @@ record RestoreEpochBase(long backupMs, long restoreMs) {
   private static final int MAX_EPOCH_BY_CLOCK = 1 << 30;
 
   private static final long CLOCK_ORIGIN_MS = Instant.parse("2026-01-01T00:00:00Z").toEpochMilli();
-  private static final int PRODUCER_IDS_PER_SECOND = 1 << 12;
 
   /**
    * Returns the first epoch after the restore. It allows for one election per second, which is more
@@ -40,7 +40,9 @@ record RestoreEpochBase(long backupMs, long restoreMs) {
 
   /** Returns the first producer ID after the restore, given the next unused ID in the backup. */
   long producerIdAfter(long inBackup) {
-    return firstValueAfter(inBackup, PRODUCER_IDS_PER_SECOND);
+    // A controller that was elected after the backup has skipped to the IDs of its time.
+    return firstValueAfter(
+        Math.max(inBackup, ProducerIds.firstIdAt(backupMs)), ProducerIds.IDS_PER_SECOND);
   }
 
   /**

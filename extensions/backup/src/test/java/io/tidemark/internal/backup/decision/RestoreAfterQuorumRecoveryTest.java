@@ -43,7 +43,9 @@ class RestoreAfterQuorumRecoveryTest {
     MetadataImage filling =
         cluster.image.apply(cluster.image.nextOffset(), new TopicRestored(orders.topicId(), true));
     cluster.image = ForcedQuorumRecovery.recover(filling, cluster.voters, 1);
-    cluster.send(new ControllerInput.Activated(2, cluster.image, cluster.image.nextOffset()));
+    cluster.send(
+        new ControllerInput.Activated(
+            2, cluster.image, cluster.image.nextOffset(), /* wallClockMs= */ 0));
     cluster.restartCleanly(1, /* incarnation= */ 2);
     cluster.restartCleanly(2, /* incarnation= */ 2);
     cluster.setLogEnd(1, /* lastEpoch= */ 0, /* endOffset= */ 10);

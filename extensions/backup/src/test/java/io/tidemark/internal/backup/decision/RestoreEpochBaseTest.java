@@ -50,7 +50,9 @@ class RestoreEpochBaseTest {
         .isGreaterThan(from.partition(ORDERS).leaderEpoch() + 1_000);
     assertThat(to.partition(ORDERS).partitionEpoch())
         .isGreaterThan(from.partition(ORDERS).partitionEpoch() + 1_000);
-    assertThat(to.nextProducerId()).isGreaterThan(from.nextProducerId() + 1_000_000);
+    assertThat(to.nextProducerId())
+        .isGreaterThan(from.nextProducerId() + 500_000)
+        .isLessThan(1L << 39);
   }
 
   @Test
