@@ -36,6 +36,7 @@ final class KafkaConnection implements ClientMemoryLimiter.Connection {
   record DeferredRequest(NetworkReceive receive, long heapBytes) {}
 
   private final String id;
+  private final ConnectionNumber number;
   private final InetAddress clientAddress;
   private final Consumer<KafkaConnection> onRequestCompleted;
   private final ToLongFunction<KafkaConnection> partialRequestBytes;
@@ -67,11 +68,13 @@ final class KafkaConnection implements ClientMemoryLimiter.Connection {
    */
   KafkaConnection(
       String id,
+      ConnectionNumber number,
       InetAddress clientAddress,
       Consumer<KafkaConnection> onRequestCompleted,
       ToLongFunction<KafkaConnection> partialRequestBytes,
       BiConsumer<KafkaConnection, String> closeWithWarning) {
     this.id = id;
+    this.number = number;
     this.clientAddress = clientAddress;
     this.onRequestCompleted = onRequestCompleted;
     this.partialRequestBytes = partialRequestBytes;
@@ -80,6 +83,10 @@ final class KafkaConnection implements ClientMemoryLimiter.Connection {
 
   String id() {
     return id;
+  }
+
+  ConnectionNumber number() {
+    return number;
   }
 
   InetAddress clientAddress() {
@@ -178,6 +185,11 @@ final class KafkaConnection implements ClientMemoryLimiter.Connection {
   /** Returns whether the connection has no request in flight. */
   boolean isIdle() {
     return exchanges.isEmpty();
+  }
+
+  /** Returns the number of requests whose responses have not been handed out. */
+  int requestsInFlight() {
+    return exchanges.size();
   }
 
   /** Keeps a SASL re-authentication request until all earlier responses have been sent. */

@@ -100,7 +100,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   /** The thread that runs this loop, or null until the loop has started. */
   private volatile @Nullable Thread thread;
 
-  private long nextConnectionId;
+  private long nextConnectionId = 1;
   private volatile boolean closed;
 
   /**
@@ -209,8 +209,9 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
         List.copyOf(throttled).forEach(this::muteOrUnmute);
         selector.poll(pollTimeoutMs());
         selector.disconnected().forEach(this::handleDisconnection);
-        selector.completedSends().forEach(sent -> handleCompletedSend(sent.destinationId()));
+        // Receives come first, so that no request is left in the selector when a response is sent.
         selector.completedReceives().forEach(this::handleCompletedReceive);
+        selector.completedSends().forEach(sent -> handleCompletedSend(sent.destinationId()));
       } catch (IOException | RuntimeException | OutOfMemoryError | StackOverflowError e) {
         warnings.warn(
             () -> "The port for Kafka's clients keeps running after an unexpected error: " + e);
@@ -247,6 +248,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     KafkaConnection connection =
         new KafkaConnection(
             connectionId,
+            new ConnectionNumber(() -> nextConnectionId++),
             socket.socket().getInetAddress(),
             this::notifyRequestCompleted,
             this::partialRequestBytes,
@@ -456,7 +458,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     Runnable releaseMemory = requestMemory.reserve(parsed.heapBytes(), System.nanoTime());
     RequestExchange exchange = connection.beginRequest(() -> releaseBuffer(receive), releaseMemory);
     try {
-      awaitingLeadership.runOrEnqueue(connection.id(), router.route(parsed, exchange));
+      long number = connection.number().assignTo(parsed.request());
+      awaitingLeadership.runOrEnqueue(connection.id(), router.route(parsed, number, exchange));
       muteOrUnmute(connection);
     } catch (RuntimeException e) {
       releaseMemory.run();
@@ -498,6 +501,9 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       return;
     }
     if (exchange != null) {
+      connection
+          .number()
+          .handleResponse(connection.requestsInFlight(), () -> hasUnreadInput(connection, channel));
       connection.beginSend(exchange.response().size());
       connection.quota().recordResponse(exchange.response().size(), System.nanoTime());
       selector.send(new NetworkSend(connection.id(), exchange.response()));
@@ -507,6 +513,23 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       beginReauthentication(connection, channel, handshake);
     }
     muteOrUnmute(connection);
+  }
+
+  /** Returns whether any part of a request has reached this machine, but has not been started. */
+  private static boolean hasUnreadInput(KafkaConnection connection, KafkaChannel channel) {
+    NetworkReceive partial = channel.currentReceive();
+    try {
+      return connection.peekDeferredRequest() != null
+          || (partial != null && partial.bytesRead() > 0)
+          || channel.hasBytesBuffered()
+          || ((SocketChannel) channel.selectionKey().channel())
+                  .socket()
+                  .getInputStream()
+                  .available()
+              > 0;
+    } catch (IOException closed) {
+      return true;
+    }
   }
 
   private void handleCompletedSend(String connectionId) {

@@ -100,7 +100,7 @@ final class RequestRouter {
     handlers.registerWithClientId(ApiKeys.PRODUCE, produceRequests::handleProduce);
     handlers.register(ApiKeys.FETCH, new FetchRequests(broker, clientMemory)::handleFetch);
     handlers.register(ApiKeys.LIST_OFFSETS, new ListOffsetsRequests(broker)::handleListOffsets);
-    handlers.register(
+    handlers.registerWithClientId(
         ApiKeys.INIT_PRODUCER_ID, new InitProducerIdRequests(broker)::handleInitProducerId);
     handlers.register(
         ApiKeys.OFFSET_FOR_LEADER_EPOCH,
@@ -201,9 +201,11 @@ final class RequestRouter {
   /**
    * Prepares the call of a request's handler, and determines the starting partition leaders for
    * which that call must wait. The handler does not run yet.
+   *
+   * @param connection the request's connection number from {@link ConnectionNumber}
    */
   RequestsAwaitingLeadership.Request route(
-      BoundedRequestParser.ParsedRequest parsed, RequestExchange exchange) {
+      BoundedRequestParser.ParsedRequest parsed, long connection, RequestExchange exchange) {
     RequestContext context = parsed.context();
     AbstractRequest request = parsed.request();
     Caller caller =
@@ -216,10 +218,11 @@ final class RequestRouter {
       // the retry.
       exchange.blockLaterRequests();
     }
+    var client = new KafkaClientIdentity(caller, context.header.clientId(), connection);
     return new RequestsAwaitingLeadership.Request(
         pendingLeaderships.waitConditionsFor(request),
         System.nanoTime(),
-        () -> catchUp.runWhenCaughtUp(request, () -> dispatch(request, context, caller, exchange)));
+        () -> catchUp.runWhenCaughtUp(request, () -> dispatch(request, context, client, exchange)));
   }
 
   /**
@@ -227,10 +230,11 @@ final class RequestRouter {
    * connection.
    */
   private void dispatch(
-      AbstractRequest request, RequestContext context, Caller caller, RequestExchange exchange) {
+      AbstractRequest request,
+      RequestContext context,
+      KafkaClientIdentity client,
+      RequestExchange exchange) {
     RequestHeader header = context.header;
-    var client =
-        new KafkaClientIdentity(caller, header.clientId(), Long.parseLong(context.connectionId));
     Consumer<AbstractResponse> respond =
         response -> networkThread.execute(() -> sendResponse(response, context, exchange));
     try {

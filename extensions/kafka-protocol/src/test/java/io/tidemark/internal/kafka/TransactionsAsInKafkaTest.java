@@ -80,6 +80,7 @@ class TransactionsAsInKafkaTest {
 
     int retry = Errors.COORDINATOR_LOAD_IN_PROGRESS.code();
     assertEquals(retry, producer.end(/* commit= */ false));
+    assertEquals(retry, producer.initAgain());
     assertEquals(
         List.of(retry, retry, (int) Errors.NOT_ENOUGH_REPLICAS.code(), retry),
         requests.stream().map(IntSupplier::getAsInt).toList());

@@ -22,8 +22,14 @@ final class WireConnection implements Closeable {
     socket.setSoTimeout(60_000);
   }
 
-  @SuppressWarnings("unchecked")
   <T extends ApiMessage> T send(ApiMessage request, int version) throws IOException {
+    return sendCopies(request, version, 1);
+  }
+
+  /** Sends copies of a request in one write, and returns the response to the last. */
+  @SuppressWarnings("unchecked")
+  <T extends ApiMessage> T sendCopies(ApiMessage request, int version, int copies)
+      throws IOException {
     short v = (short) version;
     ApiMessageType type = ApiMessageType.fromApiKey(request.apiKey());
     var header =
@@ -32,9 +38,15 @@ final class WireConnection implements Closeable {
             .setRequestApiVersion(v)
             .setClientId("test");
     ByteBuffer bytes = RequestUtils.serialize(header, type.requestHeaderVersion(v), request, v);
-    var frame = ByteBuffer.allocate(Integer.BYTES + bytes.remaining());
-    socket.getOutputStream().write(frame.putInt(bytes.remaining()).put(bytes).array());
+    var frames = ByteBuffer.allocate(copies * (Integer.BYTES + bytes.remaining()));
+    while (frames.hasRemaining()) {
+      frames.putInt(bytes.remaining()).put(bytes.duplicate());
+    }
+    socket.getOutputStream().write(frames.array());
     var in = new DataInputStream(socket.getInputStream());
+    for (int i = 1; i < copies; i++) {
+      in.skipNBytes(in.readInt());
+    }
     var responseBytes = new ByteBufferAccessor(ByteBuffer.wrap(in.readNBytes(in.readInt())));
     new ResponseHeaderData().read(responseBytes, type.responseHeaderVersion(v));
     ApiMessage response = type.newResponse();

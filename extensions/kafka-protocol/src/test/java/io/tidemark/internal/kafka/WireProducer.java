@@ -31,6 +31,9 @@ import org.apache.kafka.common.record.internal.SimpleRecord;
 
 /** A transactional producer that sends any request in any state. Methods return error codes. */
 final class WireProducer {
+  /** A client may have repeated an unanswered request before it gave the connection up. */
+  private static final int DELAYED_COPIES = 3;
+
   private final String name = ThreeBrokers.uniqueName();
   private final Node coordinator;
 
@@ -63,6 +66,13 @@ final class WireProducer {
     id = response.producerId();
     epoch = response.producerEpoch();
     return response.errorCode();
+  }
+
+  /** Sends the first request of a new producer with the same transactional ID. */
+  int initAgain() {
+    var request =
+        new InitProducerIdRequestData().setTransactionalId(name).setTransactionTimeoutMs(60_000);
+    return errorOf(coordinator, request, legacy ? 3 : 5, InitProducerIdResponseData::errorCode);
   }
 
   int addPartition(String topic) {
@@ -144,8 +154,8 @@ final class WireProducer {
     if (!isDelayed) {
       return Coordinators.errorOf(node, request, version, error);
     }
-    try {
-      return error.applyAsInt(ThreeBrokers.sendRequest(node, request, version));
+    try (var connection = new WireConnection(node)) {
+      return error.applyAsInt(connection.sendCopies(request, version, DELAYED_COPIES));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -13,7 +13,8 @@ import java.util.Map;
  * one, but TCP may still deliver the first copy much later. A request from any connection but the
  * current one is therefore rejected with a retriable error. A live producer repeats the request on
  * the same connection, which makes that connection the current one. On an abandoned connection,
- * nobody reads the error, so the request is never repeated.
+ * nobody reads the error, so the request is never repeated. If a client repeats a request without
+ * having waited for the response, the Kafka port reports that as a new connection.
  *
  * <p>Invariant: a producer has at most one current connection. Forgetting it is always safe and
  * costs one retry, so a new coordinator or partition leader simply starts with an empty instance.
@@ -55,6 +56,12 @@ public final class ProducerConnections {
             && (latest.isConfirmed() || latest.rejectedRequest() == requestHash);
     put(producer.producerId(), new Latest(producer.connection(), isAdmitted, requestHash));
     return isAdmitted;
+  }
+
+  /** Returns whether the producer's latest request was rejected, and has not been repeated yet. */
+  public boolean awaitsRetry(long producerId) {
+    Latest latest = latestByProducer.get(producerId);
+    return latest != null && !latest.isConfirmed();
   }
 
   /**

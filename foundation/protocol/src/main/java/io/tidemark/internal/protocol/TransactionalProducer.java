@@ -8,8 +8,9 @@ import io.tidemark.common.Acl.Operation;
  *
  * @param legacy whether it is a Kafka client from before KIP-890. Such a client adds its partitions
  *     itself, and keeps its epoch after a transaction
- * @param connection for a legacy producer, the number that the node's Kafka port gave to the
- *     connection on which this request arrived, for {@link ProducerConnections}. Otherwise 0
+ * @param connection for a legacy producer and for any Kafka producer that initializes itself, the
+ *     number that the node's Kafka port gave to the connection on which this request arrived (see
+ *     {@link ProducerConnections}). Otherwise 0
  */
 public record TransactionalProducer(
     String transactionalId, long producerId, short epoch, boolean legacy, long connection) {

@@ -128,10 +128,14 @@ public final class PartitionTransactions {
       ValidatedProduce write, boolean verified, ReplicaStep step) {
     TransactionalProducer producer = producerOf(write.request());
     long producerId = producer.producerId();
+    Verdict verdict = produces.producers().check(write.batch());
     if (verificationsByProducer.containsKey(producerId)) {
       // The batch must not overtake the producer's earlier batches, which are still waiting.
       awaitVerification(write, step);
-    } else if (!(produces.producers().check(write.batch()) instanceof Verdict.Accept)) {
+    } else if (followsRejectedBatch(write, verdict)) {
+      // After OUT_OF_ORDER_SEQUENCE_NUMBER, librdkafka would fail the transaction.
+      rejectUntilRetry(write, step);
+    } else if (!(verdict instanceof Verdict.Accept)) {
       // The batch is a duplicate or invalid, so this only responds to it.
       produces.append(write, step);
     } else if (logTransactions().openTransactionOf(producerId).producerEpoch()
@@ -165,9 +169,25 @@ public final class PartitionTransactions {
     if (connections.admit(producerOf(write.request()), write.batch().baseSequence())) {
       produces.append(write, step);
     } else {
-      // Every Kafka client retries after this error, and keeps its connection.
-      reject(write, ErrorCode.NOT_ENOUGH_REPLICAS, ProducerConnections.RETRY_MESSAGE, step);
+      rejectUntilRetry(write, step);
     }
+  }
+
+  /** Returns whether a batch is out of order while its producer has yet to repeat a batch (T16). */
+  private boolean followsRejectedBatch(ValidatedProduce write, Verdict verdict) {
+    TransactionalProducer producer = producerOf(write.request());
+    if (!producer.legacy() || !connections.awaitsRetry(producer.producerId())) {
+      return false;
+    }
+    return verdict instanceof Verdict.OutOfOrder
+        || (verdict instanceof Verdict.Accept
+            && write.batch().baseSequence()
+                != firstSequence(producer.onConnection(0), write.batch()));
+  }
+
+  private void rejectUntilRetry(ValidatedProduce write, ReplicaStep step) {
+    // Every Kafka client retries after this error, and keeps its connection.
+    reject(write, ErrorCode.NOT_ENOUGH_REPLICAS, ProducerConnections.RETRY_MESSAGE, step);
   }
 
   /**

@@ -21,6 +21,8 @@ import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * A leader opens a transaction only with a valid first batch that the coordinator has confirmed.
@@ -95,7 +97,32 @@ class TransactionVerificationTest {
     partition.completeWrites();
 
     assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, fixture.errorOf(delayed));
-    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, fixture.errorOf(delayedBehindIt));
+    assertEquals(ErrorCode.NOT_ENOUGH_REPLICAS, fixture.errorOf(delayedBehindIt));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void batches_behind_a_batch_that_must_be_repeated_get_the_same_retriable_error(
+      boolean isProducerInLog) {
+    if (isProducerInLog) {
+      partition.begin(LEGACY_PRODUCER, 0);
+    }
+    abortLegacyTransaction();
+    int sequence = isProducerInLog ? 1 : 0;
+    long first = partition.produce(LEGACY_PRODUCER, sequence);
+    long second = partition.produce(LEGACY_PRODUCER, sequence + 1);
+    partition.confirm(partition.verificationId());
+    long third = partition.produce(LEGACY_PRODUCER, sequence + 2);
+    partition.completeWrites();
+
+    assertThat(List.of(first, second, third).stream().map(fixture::errorOf))
+        .containsOnly(ErrorCode.NOT_ENOUGH_REPLICAS);
+
+    partition.begin(LEGACY_PRODUCER, sequence);
+    long skipping = partition.produce(LEGACY_PRODUCER, sequence + 2);
+    partition.completeWrites();
+
+    assertEquals(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, fixture.errorOf(skipping));
   }
 
   private void abortLegacyTransaction() {

@@ -10,6 +10,8 @@ import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitInTransaction;
 import io.tidemark.internal.protocol.replica.TransactionRequest.AddPartitions;
 import io.tidemark.internal.protocol.replica.TransactionRequest.EndTransaction;
+import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
 import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
 import io.tidemark.simulation.SimulatedNode;
 import java.util.ArrayList;
@@ -262,6 +264,62 @@ class LateMessagesTest {
           ErrorCode.NONE,
           scenario.sendOnce(new EndTransaction(producer, /* commit= */ true)).error());
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_request_to_initialize_on_an_abandoned_connection_does_not_abort_a_later_transaction(
+      boolean failsOver) {
+    TransactionalProducer live = begin(initOnConnection(2), "first");
+    failOverIf(failsOver, scenario.coordinator(TopicName.TRANSACTIONS));
+
+    scenario.sendOnce(kafkaInit(/* connection= */ 1));
+
+    scenario.commit(live);
+    assertEquals(List.of("first"), scenario.readCommitted(0));
+  }
+
+  @Test
+  void a_request_to_initialize_on_an_older_connection_does_not_fence_an_idle_producer() {
+    TransactionalProducer live = initOnConnection(2);
+
+    scenario.sendOnce(kafkaInit(/* connection= */ 1));
+
+    scenario.commit(begin(live, "first"));
+  }
+
+  @Test
+  void a_new_kafka_producer_replaces_an_idle_producer_without_a_retry() {
+    initOnConnection(1);
+
+    assertEquals(ErrorCode.NONE, scenario.sendOnce(kafkaInit(/* connection= */ 2)).error());
+  }
+
+  @Test
+  void a_new_kafka_producer_takes_over_at_its_retry_despite_a_busy_owner_and_a_competitor() {
+    TransactionalProducer owner = begin(initOnConnection(1), "first");
+    scenario.sendOnce(kafkaInit(/* connection= */ 2));
+    scenario.sendOnce(kafkaInit(/* connection= */ 3));
+    beginSecond(scenario.commit(owner), "second");
+
+    assertEquals(ErrorCode.NONE, scenario.sendOnce(kafkaInit(/* connection= */ 2)).error());
+
+    assertEquals(List.of("first"), scenario.readCommitted(0));
+  }
+
+  private TransactionalProducer initOnConnection(long connection) {
+    var accepted = (TransactionResponse.Accepted) scenario.sendAndAwait(kafkaInit(connection));
+    return new TransactionalProducer(
+        "a", accepted.producerId(), accepted.producerEpoch(), /* legacy= */ false);
+  }
+
+  /** Creates a new producer's first request as the Kafka port does, with a random instance ID. */
+  private InitProducer kafkaInit(long connection) {
+    return new InitProducer(
+        new TransactionalProducer("a", -1, (short) -1, /* legacy= */ false, connection),
+        TransactionScenario.TIMEOUT_MS,
+        scenario.sim.random.uuid(),
+        "the test");
   }
 
   private void failOverIf(boolean failsOver, SimulatedNode node) {

@@ -9,7 +9,8 @@ import java.util.Objects;
  * admin tools can display them.
  *
  * @param id the client's {@code client.id}, or empty if it has sent none
- * @param connection the number of the request's connection, which this node's port never reuses
+ * @param connection the positive number of the request's connection, which this node's port never
+ *     reuses. It changes if the client repeats a transactional request that is still unanswered
  */
 public record KafkaClientIdentity(Caller caller, String id, long connection) {
   public KafkaClientIdentity {

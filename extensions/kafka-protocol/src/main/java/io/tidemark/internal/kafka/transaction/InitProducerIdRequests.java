@@ -1,6 +1,7 @@
 package io.tidemark.internal.kafka.transaction;
 
 import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.KafkaClientIdentity;
 import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
 import io.tidemark.internal.protocol.TransactionalProducer;
@@ -8,7 +9,6 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse.ProducerIdGiven;
 import io.tidemark.internal.protocol.replica.TransactionRequest.InitProducer;
 import io.tidemark.internal.protocol.replica.TransactionResponse.Accepted;
-import io.tidemark.internal.security.Caller;
 import java.util.UUID;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -35,14 +35,16 @@ public final class InitProducerIdRequests {
   }
 
   public void handleInitProducerId(
-      InitProducerIdRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+      InitProducerIdRequest request,
+      KafkaClientIdentity client,
+      Consumer<AbstractResponse> respond) {
     if (request.data().transactionalId() != null) {
-      initTransactionalProducer(request, caller, respond);
+      initTransactionalProducer(request, client, respond);
       return;
     }
     InitProducerIdResponseData response = new InitProducerIdResponseData();
     broker.sendToController(
-        caller,
+        client.caller(),
         new ControllerRequest.InitProducerId(),
         result -> {
           if (result instanceof ProducerIdGiven id) {
@@ -55,7 +57,9 @@ public final class InitProducerIdRequests {
   }
 
   private void initTransactionalProducer(
-      InitProducerIdRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+      InitProducerIdRequest request,
+      KafkaClientIdentity client,
+      Consumer<AbstractResponse> respond) {
     InitProducerIdRequestData data = request.data();
     if (!TransactionCoordinatorGateway.isValidTransactionalId(data.transactionalId())
         || data.enable2Pc()
@@ -65,7 +69,11 @@ public final class InitProducerIdRequests {
     }
     var producer =
         new TransactionalProducer(
-            data.transactionalId(), data.producerId(), data.producerEpoch(), /* legacy= */ false);
+            data.transactionalId(),
+            data.producerId(),
+            data.producerEpoch(),
+            /* legacy= */ false,
+            client.connection());
     // Kafka's request does not identify the producer instance, so a retry counts as a new instance
     // and fences the previous attempt.
     var init =
@@ -73,10 +81,10 @@ public final class InitProducerIdRequests {
             producer,
             data.transactionTimeoutMs(),
             UUID.randomUUID(),
-            "a Kafka client at " + caller.host());
+            "a Kafka client at " + client.caller().host());
     new TransactionCoordinatorGateway(broker)
         .send(
-            caller,
+            client.caller(),
             init,
             result -> {
               var response =

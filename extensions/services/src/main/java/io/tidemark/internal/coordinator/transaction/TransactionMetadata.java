@@ -18,6 +18,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,10 +33,21 @@ final class TransactionMetadata {
    */
   static final short MAX_EPOCH = Short.MAX_VALUE - 1;
 
+  private static final int MAX_REJECTED_TAKEOVERS = 16;
+
   final String id;
 
   /** The producer that last took over the ID; null only while the ID's first request is handled. */
   private @Nullable Owner owner;
+
+  /**
+   * The Kafka connection on which the owner took over, or 0 if there was none. This is not stored,
+   * because each node numbers its own connections.
+   */
+  private long ownerConnection;
+
+  /** The Kafka connections that must repeat their request to replace this owner, newest first. */
+  private List<Long> rejectedTakeovers = List.of();
 
   private Identity current = Identity.NONE;
 
@@ -157,9 +169,33 @@ final class TransactionMetadata {
     predatesRestore = restore.fences(current.producerId());
   }
 
-  /** Gives the transactional ID to a new producer instance. */
-  void changeOwner(Owner newOwner) {
+  /**
+   * Returns whether a new Kafka producer on this connection may take the transactional ID over. If
+   * a transaction is open, or the connection is older than the owner's, the request may be a
+   * delayed attempt of the owner itself, and must be repeated first (T16). The owner's requests do
+   * not reset that, so a busy owner cannot keep its successor out.
+   */
+  boolean admitTakeover(long connection) {
+    boolean isInDoubt = state == TransactionState.ONGOING || connection < ownerConnection;
+    if (!isInDoubt || rejectedTakeovers.contains(connection)) {
+      return true;
+    }
+    rejectedTakeovers =
+        Stream.concat(Stream.of(connection), rejectedTakeovers.stream())
+            .limit(MAX_REJECTED_TAKEOVERS)
+            .toList();
+    return false;
+  }
+
+  /**
+   * Gives the transactional ID to a new producer instance.
+   *
+   * @param connection the number of its connection to the Kafka port, or 0
+   */
+  void changeOwner(Owner newOwner, long connection) {
     owner = newOwner;
+    ownerConnection = connection;
+    rejectedTakeovers = List.of();
     // The earlier instance must not learn the new epoch by repeating a request.
     previous = Identity.NONE;
   }

@@ -79,6 +79,14 @@ final class TransactionRules {
    */
   boolean admitConnection(TransactionRequest request, @Nullable TransactionMetadata existing) {
     TransactionalProducer producer = producerOf(request);
+    if (request instanceof InitProducer) {
+      // Only a Kafka client's first request has neither an epoch nor an instance ID that would
+      // identify a delayed copy.
+      return existing == null
+          || producer.producerId() >= 0
+          || producer.connection() == 0
+          || existing.admitTakeover(producer.connection());
+    }
     if (!producer.legacy() || existing == null || !existing.isCurrent(producer)) {
       return true;
     }
@@ -171,7 +179,8 @@ final class TransactionRules {
     transaction.changePrincipal(init.principal());
     if (takesOver) {
       String name = init.owner().substring(0, Math.min(init.owner().length(), MAX_OWNER_LENGTH));
-      transaction.changeOwner(new Owner(init.instance(), name, nowMs, init.timeoutMs()));
+      transaction.changeOwner(
+          new Owner(init.instance(), name, nowMs, init.timeoutMs()), init.producer().connection());
     }
     store.update(transaction, nowMs);
     return aborts ? concurrentTransactionsError() : acceptedResponse(transaction);
