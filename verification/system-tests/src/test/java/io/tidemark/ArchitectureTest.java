@@ -70,17 +70,9 @@ class ArchitectureTest {
   private static final Map<String, String> DISK_ACCESS =
       Map.ofEntries(
           Map.entry(
-              "internal.record.ByteBufferInputStream",
-              "a stream over memory, for the decompressors"),
-          Map.entry(
               "internal.record.GrowableByteArray", "a stream into memory, for the compressors"),
           Map.entry(
               "internal.record.CompressionCodec", "compressors are streams; these end in memory"),
-          Map.entry(
-              "internal.record.ZstdFormat",
-              "a decompressor is a stream; this one starts in memory"),
-          Map.entry("internal.record.SnappyFormat", "it reports damage with an IOException"),
-          Map.entry("internal.record.BoundedDecompression", "it reads the decompressors' streams"),
           Map.entry("internal.record.FileRegion", "the way from a file to a socket"),
           Map.entry(
               "internal.protocol.codec.CborCodec",

@@ -234,8 +234,7 @@ class SourcesTest {
   void only_allowlisted_classes_branch_on_the_text_of_an_error_message() {
     assertEquals(
         Set.of(
-            // Akka, the JDK, the AWS SDK and aircompressor report these cases only as text.
-            "ZstdFormat",
+            // Akka, the JDK and the AWS SDK report these cases only as text.
             "ClusterNodes",
             "NodeLogger",
             "UnreadableFileException",

@@ -77,7 +77,9 @@ class ClientsTest {
   void kcat_and_native_clients_read_each_others_records(Compression compression) throws Exception {
     String codec = compression.name().toLowerCase(Locale.ROOT);
     Kcat.write(brokers, codec, Numbers.from(1, 1_000), "-z " + codec);
-    writeNatively(codec, Numbers.from(1_001, 2_000), compression);
+    // This is librdkafka's highest level, which it lowers to the codec's own maximum.
+    Kcat.write(brokers, codec, Numbers.from(1_001, 1_500), "-X compression.level=12 -z " + codec);
+    writeNatively(codec, Numbers.from(1_501, 2_000), compression);
 
     List<String> read = Kcat.read(brokers, codec, "");
     assertEquals(Numbers.from(1, 2_000), Numbers.sorted(read));

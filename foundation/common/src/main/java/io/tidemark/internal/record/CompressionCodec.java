@@ -1,20 +1,19 @@
 package io.tidemark.internal.record;
 
 import io.tidemark.common.Compression;
+import io.tidemark.internal.record.decompression.PayloadFormat;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
-import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
-import net.jpountz.lz4.LZ4FrameInputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 
 /**
  * Compresses and decompresses the records of a batch, with the same framing as Kafka. No codec
  * depends on native code, which a container may be unable to load: the library for LZ4 falls back
- * to Java by itself, and {@link ZstdFormat} does so for Zstandard.
+ * to Java by itself, and {@link ZstdEncoder} does so for Zstandard. {@link PayloadFormat} decides
+ * which payloads are valid.
  */
 enum CompressionCodec {
   NONE {
@@ -42,24 +41,19 @@ enum CompressionCodec {
 
     @Override
     ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
-      try (InputStream in =
-          new GZIPInputStream(new ByteBufferInputStream(payload), GZIP_BUFFER_BYTES)) {
-        return BoundedDecompression.readAll(in, payload.remaining(), maxBytes);
-      } catch (IOException e) {
-        throw decompressionFailure(e);
-      }
+      return PayloadFormat.GZIP.decompress(payload, maxBytes);
     }
   },
 
   SNAPPY {
     @Override
     void compress(GrowableByteArray source, GrowableByteArray target) {
-      SnappyFormat.compress(source, target);
+      SnappyEncoder.compress(source, target);
     }
 
     @Override
     ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
-      return SnappyFormat.decompress(payload, maxBytes);
+      return PayloadFormat.SNAPPY.decompress(payload, maxBytes);
     }
   },
 
@@ -77,37 +71,19 @@ enum CompressionCodec {
 
     @Override
     ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
-      // Accept only one frame. Kafka's clients read no more than that, and each further frame would
-      // allocate its own buffers.
-      InputStream frames = new ByteBufferInputStream(payload);
-      try (InputStream in = new LZ4FrameInputStream(frames, true)) {
-        ByteBuffer records = BoundedDecompression.readAll(in, payload.remaining(), maxBytes);
-        if (frames.available() > 0) {
-          throw new IOException(frames.available() + " bytes follow the frame");
-        }
-        return records;
-      } catch (CorruptRecordException e) {
-        throw e;
-      } catch (IOException | RuntimeException e) {
-        // The library has no specific exception for an invalid header.
-        throw decompressionFailure(e);
-      }
+      return PayloadFormat.LZ4.decompress(payload, maxBytes);
     }
   },
 
   ZSTD {
     @Override
     void compress(GrowableByteArray source, GrowableByteArray target) {
-      ZstdFormat.AVAILABLE.compress(source, target);
+      ZstdEncoder.AVAILABLE.compress(source, target);
     }
 
     @Override
     ByteBuffer decompress(ByteBuffer payload, int maxBytes) {
-      try {
-        return ZstdFormat.AVAILABLE.decompress(payload, maxBytes);
-      } catch (IOException e) {
-        throw decompressionFailure(e);
-      }
+      return PayloadFormat.ZSTD.decompress(payload, maxBytes);
     }
   };
 
@@ -149,9 +125,4 @@ enum CompressionCodec {
    * @param maxBytes maximum size of the result
    */
   abstract ByteBuffer decompress(ByteBuffer payload, int maxBytes);
-
-  CorruptRecordException decompressionFailure(Exception cause) {
-    return new CorruptRecordException(
-        "cannot decompress as %s: %s".formatted(name(), cause), cause);
-  }
 }

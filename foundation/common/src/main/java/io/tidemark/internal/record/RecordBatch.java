@@ -24,6 +24,7 @@ import static io.tidemark.internal.record.BatchLayout.RECORD_COUNT;
 import static io.tidemark.internal.record.BatchLayout.TRANSACTIONAL_BIT;
 
 import io.tidemark.common.Compression;
+import io.tidemark.internal.record.decompression.InvalidPayloadException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -358,7 +359,7 @@ public final class RecordBatch {
     if (payload.hasRemaining() || recordCount() > 0) {
       try {
         payload = CompressionCodec.of(compression()).decompress(payload, maxDecompressedBytes);
-      } catch (CorruptRecordException e) {
+      } catch (CorruptRecordException | InvalidPayloadException e) {
         throw corrupt(e.getMessage(), e);
       }
     }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.record;
 
+import io.tidemark.internal.record.decompression.DecompressionLimitException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -344,6 +344,10 @@ public final class RecordReader {
       byte b = readByte(limit);
       raw |= (b & 0x7f) << shift;
       if (b >= 0) {
+        // Java's clients drop the bits that overflow, but librdkafka reads them as a larger number.
+        if ((long) b << shift > 0xffff_ffffL) {
+          throw corrupt("a varint of more than 32 bits");
+        }
         return Varint.unzigzag(raw);
       }
     }

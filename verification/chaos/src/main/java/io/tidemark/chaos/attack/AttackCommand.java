@@ -246,6 +246,8 @@ public final class AttackCommand implements Callable<Integer> {
         .add("answers", "hostile requests answered", leaks.responses(), 0)
         .add("allowedBatches", "allowed batches read", leaks.permittedBatches(), 0)
         .add("stolenBatches", "forbidden batches read", leaks.forbiddenBatches(), 0)
+        .add("rejectedPayloads", "unreadable batches rejected", leaks.rejectedPayloads(), 0)
+        .faultIf(leaks.storedPayloads() > 0, "a leader has stored an unreadable batch")
         .faultIf(leaks.forbiddenBatches() > 0, "the attacker has read forbidden records")
         .faultIf(
             leaks.acceptedForgeries() > 0,

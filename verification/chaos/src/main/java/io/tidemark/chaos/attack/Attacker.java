@@ -3,10 +3,12 @@ package io.tidemark.chaos.attack;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.bench.security.ClusterSecurity;
+import io.tidemark.common.Acks;
 import io.tidemark.internal.channel.handshake.PortKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.Fetcher;
+import io.tidemark.internal.protocol.replica.ProduceRequest;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.security.GeneralSecurityException;
@@ -26,8 +28,8 @@ import javax.net.ssl.SSLContext;
  *
  * <p>Without logging in, it sends garbage and slow handshakes to all of Tidemark's ports, and
  * replays recorded handshakes. As a user who may access only one topic and consumer group, it sends
- * extreme requests, impersonates nodes and tries to read another topic. Each such action is called
- * a move.
+ * extreme requests and unreadable batches, impersonates nodes and tries to read another topic. Each
+ * such action is called a move.
  */
 public final class Attacker implements AutoCloseable {
   private static final int MAX_FRAME_BYTES = 2 << 20;
@@ -83,7 +85,8 @@ public final class Attacker implements AutoCloseable {
     addMove(1, this::abandonSession);
     addMove(2, node -> session(node).send(corruptRandomByte(requests.nextFrame())));
     addMove(3, this::fetchForbiddenRecords);
-    addMove(42, node -> session(node).send(requests.nextFrame()));
+    addMove(3, this::writeUnreadableBatches);
+    addMove(39, node -> session(node).send(requests.nextFrame()));
   }
 
   private void addMove(int percent, Move move) {
@@ -253,6 +256,13 @@ public final class Attacker implements AutoCloseable {
                 /* maxBytes= */ 1),
             FetchRequest.forConsumer(filledPartition(), -1, 0, 0, 1))) {
       session(node).send(ExtremeRequestGenerator.frameOf(fetch));
+    }
+  }
+
+  private void writeUnreadableBatches(int node) throws IOException {
+    for (ByteBuffer batch : UnreadableBatches.ALL) {
+      ProduceRequest write = new ProduceRequest(filledPartition(), Acks.LEADER, batch.duplicate());
+      session(node).send(ExtremeRequestGenerator.frameOf(UnreadableBatches.REQUEST_ID, write));
     }
   }
 

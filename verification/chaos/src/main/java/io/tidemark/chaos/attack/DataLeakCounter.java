@@ -1,6 +1,8 @@
 package io.tidemark.chaos.attack;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.wire.ClientMessageCodec;
 import io.tidemark.internal.wire.DataMessageCodec;
@@ -13,13 +15,16 @@ import java.util.concurrent.atomic.LongAdder;
  * Inspects the responses that the hostile client of {@code chaos attack} receives, to detect
  * security breaches. It counts forged handshakes that a node accepted, and record batches from the
  * topic that the attacker must not read. Those batches are recognized by their producer ID, which
- * the attacker's own batches lack. This class is thread-safe.
+ * the attacker's own batches lack. It also counts what became of the {@link UnreadableBatches}.
+ * This class is thread-safe.
  */
 public final class DataLeakCounter {
   private final LongAdder responses = new LongAdder();
   private final LongAdder permittedBatches = new LongAdder();
   private final LongAdder forbiddenBatches = new LongAdder();
   private final LongAdder acceptedForgeries = new LongAdder();
+  private final LongAdder storedPayloads = new LongAdder();
+  private final LongAdder rejectedPayloads = new LongAdder();
 
   /**
    * Starts a thread that reads and counts the responses on a connection until it closes.
@@ -52,14 +57,32 @@ public final class DataLeakCounter {
       frame.getInt();
       if (ClientMessageCodec.isReplicaMessage(kind)
           && DataMessageCodec.read(kind, frame, ClientMessageCodec.NO_REFS)
-              instanceof ReplicaMessage.Reply reply
-          && reply.response() instanceof FetchResponse fetched) {
-        RecordBatches.parse(fetched.records())
-            .forEach(
-                batch ->
-                    (batch.producerId() < 0 ? permittedBatches : forbiddenBatches).increment());
+              instanceof ReplicaMessage.Reply reply) {
+        countReply(reply);
       }
     }
+  }
+
+  private void countReply(ReplicaMessage.Reply reply) {
+    if (reply.response() instanceof FetchResponse fetched) {
+      RecordBatches.parse(fetched.records())
+          .forEach(
+              batch -> (batch.producerId() < 0 ? permittedBatches : forbiddenBatches).increment());
+    } else if (reply.requestId() == UnreadableBatches.REQUEST_ID
+        && reply.response() instanceof ProduceResponse produced) {
+      storedPayloads.add(produced.error() == ErrorCode.NONE ? 1 : 0);
+      rejectedPayloads.add(produced.error() == ErrorCode.INVALID_RECORD ? 1 : 0);
+    }
+  }
+
+  /** Returns how many of the {@link UnreadableBatches} a leader has stored, which must be 0. */
+  long storedPayloads() {
+    return storedPayloads.sum();
+  }
+
+  /** Returns how many of the {@link UnreadableBatches} a leader has rejected as invalid. */
+  long rejectedPayloads() {
+    return rejectedPayloads.sum();
   }
 
   /** Returns how many responses the attacker has received while logged in, including errors. */

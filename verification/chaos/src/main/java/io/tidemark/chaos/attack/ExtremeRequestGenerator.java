@@ -66,7 +66,11 @@ final class ExtremeRequestGenerator {
   }
 
   static byte[] frameOf(ReplicaRequest<?> request) {
-    ReplicaMessage.Ask message = new ReplicaMessage.Ask(1, request, null);
+    return frameOf(1, request);
+  }
+
+  static byte[] frameOf(int requestId, ReplicaRequest<?> request) {
+    ReplicaMessage.Ask message = new ReplicaMessage.Ask(requestId, request, null);
     ByteBuffer tail = DataMessageCodec.tailOf(message);
     ByteBuffer body = ByteBuffer.allocate(WireSerializer.OVERHEAD_BYTES + tail.remaining());
     DataMessageCodec.writeHead(message, body.putInt(0), ClientMessageCodec.NO_REFS);
@@ -84,7 +88,7 @@ final class ExtremeRequestGenerator {
    * Builds a batch with one record. It has no producer ID, which distinguishes it from the
    * legitimate producer's batches.
    */
-  private static ByteBuffer buildBatch(long timestamp) {
+  static ByteBuffer buildBatch(long timestamp) {
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 100);
     batch.append(timestamp, null, ByteBuffer.allocate(10), List.of());
     return batch.build(0, -1);

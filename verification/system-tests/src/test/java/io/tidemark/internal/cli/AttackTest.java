@@ -109,6 +109,7 @@ class AttackTest {
     assertEquals(0, chaos.awaitExit(), () -> chaos.output() + chaos.error());
     JsonNode found = chaos.json();
     assertThat(found.get("connections").intValue()).as(found::toString).isGreaterThan(3_000);
+    assertThat(found.get("rejectedPayloads").intValue()).as(found::toString).isGreaterThan(0);
     assertThat(found.get("allowedBatches").intValue()).as(found::toString).isGreaterThan(0);
     assertThat(found.get("answeredProbes").intValue()).as(found::toString).isGreaterThan(0);
     assertThat(found.get("warnings").intValue()).as(found::toString).isLessThan(100);

@@ -1,7 +1,7 @@
-package io.tidemark.internal.record;
+package io.tidemark.internal.record.decompression;
 
 /** A batch's records are larger after decompression than the reader allows. */
-final class DecompressionLimitException extends CorruptRecordException {
+public final class DecompressionLimitException extends InvalidPayloadException {
   private static final long serialVersionUID = 1L;
 
   DecompressionLimitException(int compressedBytes, int maxBytes) {
