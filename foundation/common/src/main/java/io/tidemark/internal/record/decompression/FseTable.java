@@ -12,7 +12,10 @@ import java.nio.ByteBuffer;
  *
  * @param accuracy the number of bits in a state
  */
-@SuppressWarnings("ArrayRecordComponent") // Tables are never compared or changed.
+@SuppressWarnings({
+  "ArrayRecordComponent", // Tables are never compared or changed.
+  "ByteBufferBackingArray" // PayloadFormat wraps the whole array.
+})
 record FseTable(int accuracy, long[] entries) {
   private static final int MIN_ACCURACY = 5;
 
@@ -125,7 +128,7 @@ record FseTable(int accuracy, long[] entries) {
       int symbol = (int) entries[i];
       int counter = counters[symbol]++;
       int stateBits = accuracy - Bits.log2(counter);
-      long firstNextState = (counter << stateBits) - size;
+      long firstNextState = ((long) counter << stateBits) - size;
       entries[i] = alphabet.symbols[symbol] | (firstNextState << 16) | ((long) stateBits << 8);
     }
     return new FseTable(accuracy, entries);

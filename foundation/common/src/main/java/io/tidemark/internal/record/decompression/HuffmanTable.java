@@ -9,6 +9,7 @@ import java.util.Arrays;
  * Decodes the Huffman-coded literals of a Zstandard block (RFC 8878, section 4.2). Each bit stream
  * must end exactly with its last literal, which only some libraries check.
  */
+@SuppressWarnings("ByteBufferBackingArray") // PayloadFormat wraps the whole array.
 final class HuffmanTable {
   private static final int MAX_CODE_BITS = 11;
 

@@ -11,6 +11,7 @@ import net.jpountz.xxhash.XXHashFactory;
  * reads no other. It decodes the blocks itself, because libraries accept a match at distance 0, and
  * enforce the rules for the end of a block only if the block happens to fill their buffer.
  */
+@SuppressWarnings("ByteBufferBackingArray") // PayloadFormat wraps the whole array.
 final class Lz4Decoder {
   private static final int MAGIC = 0x184d2204;
 

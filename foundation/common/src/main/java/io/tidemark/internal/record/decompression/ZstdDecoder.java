@@ -13,6 +13,7 @@ import net.jpountz.xxhash.XXHashFactory;
  * checks inside the blocks, and which ones depends on its version, the processor and the size of
  * the caller's buffer.
  */
+@SuppressWarnings("ByteBufferBackingArray") // PayloadFormat wraps the whole array.
 final class ZstdDecoder {
   private static final int MAGIC = 0xfd2fb528;
 

@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Decodes the first section of each compressed block in a Zstandard frame, which has the bytes that
  * are no copy of earlier output (RFC 8878, section 3.1.1.3.1).
  */
+@SuppressWarnings("ByteBufferBackingArray") // PayloadFormat wraps the whole array.
 final class ZstdLiterals {
   // The types of the section. The fourth type uses the Huffman table of an earlier block.
   private static final int RAW = 0;

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * section 3.1.1.3.2). Each sequence appends some of the block's literals, and then a match. A match
  * must lie within the frame's window, because a streaming reader has overwritten older bytes.
  */
+@SuppressWarnings("ByteBufferBackingArray") // PayloadFormat wraps the whole array.
 final class ZstdSequences {
   // These numbers are given by the specification.
   private static final FseTable.Alphabet LITERAL_LENGTHS =
