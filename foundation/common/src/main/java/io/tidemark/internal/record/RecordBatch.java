@@ -360,7 +360,7 @@ public final class RecordBatch {
       try {
         payload = CompressionCodec.of(compression()).decompress(payload, maxDecompressedBytes);
       } catch (CorruptRecordException | InvalidPayloadException e) {
-        throw corrupt(e.getMessage(), e);
+        throw corrupt(String.valueOf(e.getMessage()), e);
       }
     }
     boolean logAppendTime = (attributes() & LOG_APPEND_TIME_BIT) != 0;
