@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker;
 
-import java.util.HashMap;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -98,6 +97,7 @@ public final class BrokerCore {
   private final BrokerLifecycle lifecycle;
   private final PeerContactTracker peerContacts;
   private final PartitionViewTracker views;
+  private final LeftoverLogs leftovers;
   private final LogFailureTracker logFailures;
   private final DamagedLogRepairer repairs;
   private final DiskHealthMonitor diskHealth;
@@ -110,9 +110,6 @@ public final class BrokerCore {
 
   /** The replicas being removed whose logs may be the last copy of committed records. */
   private final Set<PartitionId> logsToKeep = new HashSet<>();
-
-  /** For each removal that had to wait for a leader, the leader epoch in which that wait began. */
-  private final Map<PartitionId, Integer> leaderlessSinceEpoch = new HashMap<>();
 
   /** The latest committed cluster metadata that this broker has received. */
   private MetadataImage image = MetadataImage.EMPTY;
@@ -144,6 +141,7 @@ public final class BrokerCore {
     this.lifecycle = new BrokerLifecycle(setup.registration(), requestIds);
     this.peerContacts = new PeerContactTracker(self, lifecycle.incarnation());
     this.views = new PartitionViewTracker(self, setup.stored(), this::mayApplyView);
+    this.leftovers = new LeftoverLogs(setup.stored());
     this.logFailures = new LogFailureTracker(self);
     this.repairs = new DamagedLogRepairer(self, setup.quarantined());
     this.diskHealth = new DiskHealthMonitor(self, MILLISECONDS.toNanos(setup.flushTimeMaxMs()));
@@ -276,29 +274,11 @@ public final class BrokerCore {
     for (PartitionId partition : views.pollRemovals(image, brokerEpoch(), nowNanos)) {
       if (views.isErasing(partition)) {
         effects.add(new BrokerEffect.EraseLog(partition, logsToKeep.contains(partition)));
-      } else if (!postponeRemoval(partition, effects)) {
+      } else if (!leftovers.mustWait(partition, image, brokerEpoch())) {
         effects.add(new BrokerEffect.RemoveReplica(partition));
       }
     }
     sendViews(nowNanos, effects);
-  }
-
-  /**
-   * Returns whether a replica must stay because its partition has no leader. If this broker was down
-   * when the replica was removed, the other copies may have been lost since. A forced recovery is
-   * not awaited, because it saves the log in any case.
-   */
-  private boolean postponeRemoval(PartitionId partition, List<BrokerEffect> effects) {
-    PartitionState state = image.partition(partition);
-    if (state == null || state.leader() != PartitionState.NO_LEADER || state.uncleanEpoch() > state.leaderEpoch()) {
-      return false;
-    }
-    if (leaderlessSinceEpoch.putIfAbsent(partition, state.leaderEpoch()) == null) {
-      String message =
-          "Broker %s is no longer a replica of %s, but keeps its log while the partition has no leader";
-      effects.add(Report.info(message.formatted(brokerId(), nameOf(partition))));
-    }
-    return true;
   }
 
   /** Sends a replica its leader, ISR and settings if they have changed or are still unconfirmed. */
@@ -308,6 +288,7 @@ public final class BrokerCore {
       return;
     }
     for (PartitionView view : views.pollViews(image, brokerEpoch(), nowNanos).values()) {
+      leftovers.forget(view.partition());
       effects.add(new BrokerEffect.ApplyView(view));
     }
   }
@@ -330,13 +311,8 @@ public final class BrokerCore {
       // The notice is a duplicate, or the partition has been assigned to this broker again.
       return;
     }
-    PartitionState state = image.partition(partition);
-    Integer waitedSince = leaderlessSinceEpoch.remove(partition);
-    // The new leader may lack records if it comes from an unclean election, or from a forced
-    // recovery whose metadata predates the reassignment that moved the partition here.
-    boolean mayLackRecords =
-        state != null && state.uncleanEpoch() > (waitedSince == null ? state.leaderEpoch() : waitedSince);
-    if (mayLackRecords || (removed.wasAheadOfLeader() && !image.isDeleted(partition))) {
+    if (leftovers.mayBeLastCopy(partition, image)
+        || (removed.wasAheadOfLeader() && !image.isDeleted(partition))) {
       logsToKeep.add(partition);
       String message =
           "The replica of %s was removed from broker %s, but may have committed records that the remaining replicas lack. The broker moves its log to the folder 'kept' in its storage directory, and never deletes it";
@@ -349,6 +325,7 @@ public final class BrokerCore {
   /** Forgets a removed replica once its log is erased, so that a new one can start in its place. */
   private void handleLogErased(PartitionId partition, List<BrokerEffect> effects) {
     logsToKeep.remove(partition);
+    leftovers.forget(partition);
     views.completeRemoval(partition);
     logFailures.remove(partition);
     repairs.handleReplicaRemoved(partition, effects);

@@ -1,7 +1,5 @@
 package io.tidemark.internal.broker;
 
-import org.junit.jupiter.params.provider.ValueSource;
-import org.junit.jupiter.params.ParameterizedTest;
 import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -324,22 +322,21 @@ class BrokerCoreTest {
     assertThat(effects).contains(new BrokerEffect.EraseLog(BAD, /* keepsFiles= */ true));
   }
 
-  @ParameterizedTest
-  @ValueSource(booleans = {false, true})
-  void a_removed_replica_stays_while_there_is_no_leader_and_keeps_its_files_after_an_unclean_election(boolean isUnclean) {
+  @Test
+  void a_removed_replica_stays_while_its_partition_has_no_leader() {
     apply(new MetadataRecord.PartitionChanged(BAD, ledElsewhere(PartitionState.NO_LEADER, 2, 0)));
     passTo(5_000);
     assertThat(effects).doesNotContain(new BrokerEffect.RemoveReplica(BAD));
 
-    apply(new MetadataRecord.PartitionChanged(BAD, ledElsewhere(4, 3, isUnclean ? 3 : 0)));
+    apply(new MetadataRecord.PartitionChanged(BAD, ledElsewhere(4, 3, 0)));
     passTo(10_000);
     assertThat(effects).contains(new BrokerEffect.RemoveReplica(BAD));
     handle(new ReplicaNotice.ReplicaRemoved(BAD, /* wasAheadOfLeader= */ false));
 
-    assertThat(effects).contains(new BrokerEffect.EraseLog(BAD, /* keepsFiles= */ isUnclean));
+    assertThat(effects).contains(new BrokerEffect.EraseLog(BAD, /* keepsFiles= */ false));
   }
 
-  private static PartitionState ledElsewhere(int leader, int epoch, int uncleanEpoch) {
+  static PartitionState ledElsewhere(int leader, int epoch, int uncleanEpoch) {
     return new PartitionState(
         /* replicas= */ List.of(4),
         /* isr= */ leader == 4 ? List.of(4) : List.of(),
