@@ -8,6 +8,7 @@ import akka.actor.ActorRefWithCell;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
 import akka.actor.typed.Props;
 import akka.actor.typed.SupervisorStrategy;
 import akka.actor.typed.javadsl.Adapter;
@@ -36,6 +37,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ActorConsumerTest {
   @RegisterExtension private static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
@@ -65,15 +68,18 @@ class ActorConsumerTest {
 
   /** Runs the tasks that it gets, and passes all other messages to the probe. */
   private Behavior<Object> forwarding() {
-    return Behaviors.receiveMessage(
-        message -> {
-          if (message instanceof Runnable task) {
-            task.run();
-          } else {
-            probe.ref().tell(message);
-          }
-          return Behaviors.same();
-        });
+    // Unlike receiveMessage, the builder ignores the signal for a failed message adapter.
+    return Behaviors.receive(Object.class)
+        .onAnyMessage(
+            message -> {
+              if (message instanceof Runnable task) {
+                task.run();
+              } else {
+                probe.ref().tell(message);
+              }
+              return Behaviors.same();
+            })
+        .build();
   }
 
   private Behavior<Object> consuming(StartPosition start, Behavior<Object> behavior) {
@@ -207,12 +213,13 @@ class ActorConsumerTest {
     StartPosition.At position = readAndStop("old-1", "old-2");
     await(client.admin().deleteTopic(partition.topic()));
     createTopic();
-    write("a", "b", "c");
+    // The new topic ends just at the old position, where the actor must not count as caught up.
+    write("a", "b");
 
     spawn(resumingAtEarliest(position));
 
     probe.expectMessage(Reason.TOPIC_RECREATED);
-    take("a", "b", "c");
+    take("a", "b");
     probe.expectMessage(new CaughtUp<>());
   }
 
@@ -287,6 +294,43 @@ class ActorConsumerTest {
             .runWith(Sink.head(), TIDEMARK.system());
 
     assertThatThrownBy(() -> await(first)).hasStackTraceContaining("has no offset 1");
+  }
+
+  @Test
+  void an_actor_fails_if_it_cannot_load_its_state() {
+    write("five");
+    var numbers =
+        ConsumerSettings.create(client, Deserializer.string(), Deserializer.json(Long.class));
+
+    probe.expectTerminated(spawn(ActorConsumer.load(numbers, partition, values -> forwarding())));
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"stop", "fail"})
+  void an_actor_that_ends_at_a_message_that_was_stashed_during_the_load_gets_its_stop_signal(
+      String message) {
+    Behavior<Object> loaded =
+        Behaviors.receive(Object.class)
+            .onMessageEquals("stop", Behaviors::stopped)
+            .onMessageEquals(
+                "fail",
+                () -> {
+                  fail();
+                  return Behaviors.same();
+                })
+            .onSignal(
+                PostStop.class,
+                signal -> {
+                  probe.ref().tell("stopped");
+                  return Behaviors.same();
+                })
+            .build();
+
+    ActorRef<Object> actor = spawn(ActorConsumer.load(settings, partition, values -> loaded));
+    actor.tell(message);
+
+    probe.expectMessage("stopped");
+    probe.expectTerminated(actor);
   }
 
   @Test

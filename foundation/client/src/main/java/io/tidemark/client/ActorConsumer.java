@@ -3,6 +3,7 @@ package io.tidemark.client;
 import static java.util.Objects.requireNonNull;
 
 import akka.actor.typed.Behavior;
+import akka.actor.typed.PostStop;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.StashBuffer;
 import io.tidemark.client.ConsumerSettings.OffsetReset;
@@ -23,9 +24,10 @@ import java.util.function.Function;
  *
  * <p>Both methods wrap a behavior, as {@code Behaviors.withTimers} does. They read for as long as
  * the actor's incarnation lives, so a restarted actor never gets a record that was meant for its
- * predecessor. Put {@code Behaviors.supervise} around them, so that a restart begins to read again.
- * An actor that is restarted inside of {@link #consume} would continue without its state, and fails
- * with an {@code IllegalStateException} instead.
+ * predecessor. Put {@code Behaviors.supervise} around them, and around the creation of the actor's
+ * state, so that a restart begins again with both. An actor that is restarted inside of {@link
+ * #consume} would continue without its state. It fails with an {@code IllegalStateException}
+ * instead, unless the strategy keeps its children.
  *
  * <p>They follow the partition's leader, and wait through outages of any length. If the partition
  * cannot be read, the actor fails with the exception. That is a {@link ReadException} if the topic
@@ -109,8 +111,8 @@ public final class ActorConsumer {
                               Loaded.class,
                               loaded -> {
                                 incarnation.end();
-                                return stash.unstashAll(
-                                    (Behavior<Object>) createBehavior.apply(values));
+                                return unstashInto(
+                                    stash, (Behavior<Object>) createBehavior.apply(values));
                               })
                           .onAnyMessage(message -> stashIfPossible(stash, message))
                           .build());
@@ -123,6 +125,32 @@ public final class ActorConsumer {
       values.compute(record.key(), (key, previous) -> record.value());
     }
     return values;
+  }
+
+  /**
+   * Becomes the behavior, and passes it the stashed messages. Akka signals a stop or a failure
+   * during {@code unstashAll} only to the behavior that is stashing, so the new one is told here.
+   */
+  private static Behavior<Object> unstashInto(
+      StashBuffer<Object> stash, Behavior<Object> behavior) {
+    return Behaviors.setup(
+        context -> {
+          Behavior<Object> current = Behavior.start(behavior, context);
+          while (stash.nonEmpty() && Behavior.isAlive(current)) {
+            Behavior<Object> next;
+            try {
+              next = stash.unstash(current, 1, message -> message);
+            } catch (RuntimeException e) {
+              Behavior.interpretSignal(current, context, PostStop.instance());
+              throw e;
+            }
+            if (!Behavior.isAlive(next)) {
+              Behavior.interpretSignal(current, context, PostStop.instance());
+            }
+            current = next;
+          }
+          return current;
+        });
   }
 
   private static Behavior<Object> stashIfPossible(StashBuffer<Object> stash, Object message) {

@@ -107,7 +107,7 @@ final class PartitionFeed {
 
   /**
    * Whether the feed fails if the topic is deleted and created again, because its positions are
-   * stored with the old topic's ID.
+   * stored with the old topic's ID, or because it must not skip records.
    */
   private final boolean failsIfTopicRecreated;
 
@@ -164,7 +164,8 @@ final class PartitionFeed {
     this.offsetReset = resumesAtGivenPosition ? OffsetReset.FAIL : settings.offsetReset();
     this.usesInitialGroupOffsets = commitsInGroup && offsetReset == OffsetReset.LATEST;
     this.failsIfTopicRecreated =
-        (context.isManuallyAssigned() && context.commitsOffsets()) || storedTopicId != null;
+        context.isManuallyAssigned()
+            && (context.commitsOffsets() || offsetReset == OffsetReset.FAIL);
     this.killSwitch = KillSwitches.shared(partition.toString());
   }
 
@@ -337,8 +338,9 @@ final class PartitionFeed {
           new StartPosition.At(from.offset(), from.lastEpoch(), requirePartitionId().topicId());
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    // A start position beyond the end needs the fetch, which shows that it is invalid.
-    return from.offset() == endOffset
+    // Only a fetch shows whether a given position is valid, even if it equals the end offset.
+    boolean isGiven = startPosition instanceof StartPosition.At position && position.offset() > 0;
+    return from.offset() == endOffset && !isGiven
         ? CompletableFuture.completedFuture(Optional.empty())
         : fetchNext(reader, from, materialization).thenApply(Optional::of);
   }

@@ -5,6 +5,7 @@ import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.BehaviorInterceptor;
+import akka.actor.typed.MessageAdaptionFailure;
 import akka.actor.typed.PostStop;
 import akka.actor.typed.PreRestart;
 import akka.actor.typed.Signal;
@@ -23,6 +24,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Ties streams and their messages to one incarnation of an application's actor. A restarted actor
@@ -33,6 +35,16 @@ import java.util.function.Supplier;
  * actor, just before it would deliver the result, and drops a result of null.
  */
 public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> {
+  /** Carries an exception from the function of {@code pipeToSelf} to this interceptor. */
+  private static final class ConsumerFailure extends RuntimeException {
+    private final RuntimeException reason;
+
+    ConsumerFailure(RuntimeException reason) {
+      super(reason);
+      this.reason = reason;
+    }
+  }
+
   private final ActorContext<Object> context;
   private final SharedKillSwitch killSwitch = KillSwitches.shared("tidemark-actor-consumer");
 
@@ -79,7 +91,15 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
     if (!hasEnded) {
       context.pipeToSelf(
           CompletableFuture.completedFuture(Done.done()),
-          (done, never) -> hasEnded ? null : createMessage.get());
+          (done, never) -> hasEnded ? null : create(createMessage));
+    }
+  }
+
+  private static @Nullable Object create(Supplier<?> createMessage) {
+    try {
+      return createMessage.get();
+    } catch (RuntimeException e) {
+      throw new ConsumerFailure(e);
     }
   }
 
@@ -133,6 +153,10 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
       TypedActorContext<Object> actor, Signal signal, SignalTarget<Object> target) {
     if (signal instanceof PreRestart || signal instanceof PostStop) {
       end();
+    } else if (signal instanceof MessageAdaptionFailure adaption
+        && adaption.exception() instanceof ConsumerFailure failure) {
+      // A behavior from Akka's builder would ignore this signal, and live on without its records.
+      throw failure.reason;
     } else if (signal instanceof Terminated child && child.getRef().equals(restartDetector)) {
       throw new IllegalStateException(
           "The actor was restarted inside of ActorConsumer.consume, or has stopped all its"
