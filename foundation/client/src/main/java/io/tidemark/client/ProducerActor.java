@@ -27,7 +27,6 @@ import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.PreciseTimer;
 import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
-import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.BrokerMessage.AskController;
@@ -106,8 +105,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private Map<Integer, String> brokerAddresses = Map.of();
 
-  /** The offset of the metadata that the core has. */
-  private long metadataOffset = MetadataOffsets.NONE;
+  /** The offset of the metadata that the core has, or 0 if it has none. */
+  private long metadataOffset;
 
   /** The client's number of topic changes when {@link #metadataOffset} was last checked. */
   private long checkedTopicChanges;
@@ -234,6 +233,13 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       if (nodes.metadata().hasChangedSince(topic, metadataOffset)) {
         core.handleTopicChanged();
       }
+      checkForSettingsChange();
+    }
+  }
+
+  private void checkForSettingsChange() {
+    if (nodes.metadata().haveSettingsChangedSince(topic, metadataOffset)) {
+      core.handleSettingsChanged();
     }
   }
 
@@ -260,8 +266,13 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     topicDiscovery.handleMetadata(topic, metadata.topicId() != null, now());
 
     int maxBatchBytes = Math.min(metadata.maxBatchBytes(), clientMaxBatchBytes);
-    return execute(
+    executeAll(
         core.handleMetadata(metadata.topicId(), maxBatchBytes, metadata.partitions(), now()));
+    if (metadata.topicId() != null) {
+      // The settings may have changed while this description waited in the mailbox.
+      checkForSettingsChange();
+    }
+    return scheduleTimers();
   }
 
   private Behavior<Command> onProducerIdReceived(ProducerIdReceived received) {
@@ -282,6 +293,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
           .pollWarnings(now)
           .forEach(it -> EscapingLogger.of(getContext().getLog()).warn("Records wait for {}", it));
     }
+    checkForTopicChange();
     executeAll(core.handleTimePassed(now));
     if (core.isIdle() && !timers.isTimerActive(new IdleTimeout())) {
       timers.startSingleTimer(new IdleTimeout(), IDLE_TIMEOUT);

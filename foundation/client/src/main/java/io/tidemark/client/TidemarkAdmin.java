@@ -188,7 +188,13 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Done> alterTopicConfigs(
       String topic, Map<String, String> set, List<String> reset) {
-    return pool.deliver(sendTopicChange(topic, new AlterTopicConfigs(topic, set, reset, false)));
+    return pool.deliver(
+        sendChange(topic, new AlterTopicConfigs(topic, set, reset, false))
+            .thenApply(
+                done -> {
+                  nodes.metadata().recordSettingsChange(topic);
+                  return done;
+                }));
   }
 
   /** Makes the partition's first replica its leader. Fails when that replica is not in sync. */
@@ -298,7 +304,7 @@ public final class TidemarkAdmin {
             });
   }
 
-  /** Sends a change that affects how the client's producers partition and batch their records. */
+  /** Sends a change that affects how the client's producers partition their records. */
   private CompletionStage<Done> sendTopicChange(String topic, ControllerRequest request) {
     return sendChange(topic, request)
         .thenApply(

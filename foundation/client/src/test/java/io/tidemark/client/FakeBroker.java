@@ -8,6 +8,7 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.ProducerIdGiven;
@@ -114,6 +115,11 @@ final class FakeBroker {
                 addPartition(request);
                 return Behaviors.same();
               }
+              if (request.request() instanceof AlterTopicConfigs) {
+                // The controller commits the change, but this broker never hears of it.
+                confirmChange(request, metadataOffset + 1);
+                return Behaviors.same();
+              }
               idRequests.add(request);
               while (hasController && idRequests.size() > (delaysProducerIds ? 1 : 0)) {
                 AskController oldest = idRequests.remove(0);
@@ -128,8 +134,12 @@ final class FakeBroker {
   private void addPartition(AskController request) {
     partitions++;
     metadataOffset++;
+    confirmChange(request, metadataOffset);
+  }
+
+  private static void confirmChange(AskController request, long committedOffset) {
     var done = new ControllerResponse.Done(ErrorCode.NONE);
-    request.replyTo().tell(new ControllerAnswered(request.requestId(), done, metadataOffset));
+    request.replyTo().tell(new ControllerAnswered(request.requestId(), done, committedOffset));
   }
 
   private TopicDescribed description(String topic) {

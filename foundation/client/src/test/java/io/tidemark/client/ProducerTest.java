@@ -25,6 +25,7 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -173,6 +174,20 @@ class ProducerTest {
     get(client.admin().createPartitions("orders", 2, List.of()));
 
     assertEquals(1, get(producer.send(record)).partition());
+  }
+
+  @Test
+  void a_running_producer_keeps_writing_while_no_broker_has_its_clients_change_of_settings()
+      throws Exception {
+    TidemarkClient client = broker.client(kit.system());
+    Producer<String, String> producer =
+        Producer.create(ProducerSettings.create(client, Serializer.string(), Serializer.string()));
+    get(producer.send(record("tea")));
+
+    get(client.admin().alterTopicConfigs("orders", Map.of("retention-bytes", "1000"), List.of()));
+    broker.hasController = false;
+
+    assertEquals(1, get(producer.send(record("milk"))).offset());
   }
 
   @Test

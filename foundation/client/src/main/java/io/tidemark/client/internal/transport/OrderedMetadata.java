@@ -93,17 +93,29 @@ public final class OrderedMetadata {
     topicChangeCount.incrementAndGet();
   }
 
+  /** Makes the client's producers refresh a topic's settings, without holding records back. */
+  public synchronized void recordSettingsChange(String topic) {
+    order.recordSettingsChange(topic);
+    topicChangeCount.incrementAndGet();
+  }
+
   /**
-   * Returns how often the client has changed a topic. This takes no lock, so a producer can check
-   * for each record whether it must call {@link #hasChangedSince}.
+   * Returns how often the client has changed a topic or its settings. This takes no lock, so a
+   * producer can check for each record whether it must call {@link #hasChangedSince}.
    */
   public long topicChangeCount() {
     return topicChangeCount.get();
   }
 
-  /** Returns whether metadata at this offset may lack one of the client's changes of the topic. */
+  /** Returns whether metadata at this offset may lack a {@link #recordTopicChange topic change}. */
   public synchronized boolean hasChangedSince(String topic, long metadataOffset) {
     return metadataOffset != MetadataOffsets.NONE && order.hasChangedSince(topic, metadataOffset);
+  }
+
+  /** Returns whether metadata at this offset may lack the client's change of a topic's settings. */
+  public synchronized boolean haveSettingsChangedSince(String topic, long metadataOffset) {
+    return metadataOffset != MetadataOffsets.NONE
+        && order.haveSettingsChangedSince(topic, metadataOffset);
   }
 
   /** Keeps the client's producers and readers away from a topic that it has just deleted. */

@@ -3,9 +3,7 @@ package io.tidemark.client.internal.core.metadata;
 import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
-import java.util.Map;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.UUID;
@@ -34,11 +32,8 @@ public final class MetadataOrder {
   /** The IDs of the last topics that this client has deleted, oldest first. */
   private final Set<UUID> deletedTopics = new LinkedHashSet<>();
 
-  /** The offsets that include this client's last changes of topics, by name, oldest first. */
-  private final Map<String, Long> topicChanges = new LinkedHashMap<>();
-
-  /** The offset that includes the changes for which {@link #topicChanges} had no room. */
-  private long evictedChangesOffset;
+  private final TopicChanges topicChanges = new TopicChanges(MAX_TOPICS);
+  private final TopicChanges settingsChanges = new TopicChanges(MAX_TOPICS);
 
   private long knownOffset;
 
@@ -77,22 +72,26 @@ public final class MetadataOrder {
   }
 
   /**
-   * Records that this client has created or deleted a topic, or changed its partition count or
-   * settings. Call {@link #recordChange} first.
+   * Records that this client has created or deleted a topic, or added partitions. Call {@link
+   * #recordChange} first.
    */
   public void recordTopicChange(String topic) {
-    topicChanges.remove(topic);
-    topicChanges.put(topic, knownOffset);
-    if (topicChanges.size() > MAX_TOPICS) {
-      String oldest = topicChanges.keySet().iterator().next();
-      evictedChangesOffset = topicChanges.getOrDefault(oldest, knownOffset);
-      topicChanges.remove(oldest);
-    }
+    topicChanges.add(topic, knownOffset);
   }
 
-  /** Returns whether metadata at this offset may lack one of the client's changes of the topic. */
+  /** Returns whether metadata at this offset may lack a {@link #recordTopicChange topic change}. */
   public boolean hasChangedSince(String topic, long metadataOffset) {
-    return metadataOffset < topicChanges.getOrDefault(topic, evictedChangesOffset);
+    return topicChanges.hasChangedSince(topic, metadataOffset);
+  }
+
+  /** Records that this client has changed a topic's settings. Call {@link #recordChange} first. */
+  public void recordSettingsChange(String topic) {
+    settingsChanges.add(topic, knownOffset);
+  }
+
+  /** Returns whether metadata at this offset may lack the client's change of a topic's settings. */
+  public boolean haveSettingsChangedSince(String topic, long metadataOffset) {
+    return settingsChanges.hasChangedSince(topic, metadataOffset);
   }
 
   /** Records that this client has deleted a topic. Call {@link #recordChange} first. */
@@ -138,8 +137,8 @@ public final class MetadataOrder {
     // If the client has moved on since it asked, this response is itself outdated.
     if (knownOffset == offsetToConfirm) {
       knownOffset = Math.min(knownOffset, committedOffset);
-      evictedChangesOffset = Math.min(evictedChangesOffset, knownOffset);
-      topicChanges.replaceAll((topic, offset) -> Math.min(offset, knownOffset));
+      topicChanges.truncateTo(knownOffset);
+      settingsChanges.truncateTo(knownOffset);
     }
   }
 }

@@ -67,6 +67,15 @@ public final class ProducerCore {
 
   private record DeferredFlush(long token) implements AwaitingMetadata {}
 
+  /** What the producer knows about its topic's partitions. Records wait unless it is current. */
+  private enum TopicState {
+    /** No broker has described the topic yet, or this client has deleted it. */
+    NOT_FOUND,
+    /** This client has changed the partitions, and no metadata has arrived since. */
+    AWAITING_CHANGE,
+    CURRENT
+  }
+
   private final ProducerCoreSettings settings;
   private final String topic;
   private final Partitioner partitioner;
@@ -80,8 +89,10 @@ public final class ProducerCore {
   private @Nullable TransactionalProducer transaction;
   private int maxBatchBytes;
 
-  /** False until the topic is found, and from a change by this client until the next metadata. */
-  private boolean hasCurrentMetadata;
+  private TopicState topicState = TopicState.NOT_FOUND;
+
+  /** True from a change of the topic's settings by this client until the next metadata. */
+  private boolean hasOutdatedSettings;
 
   /**
    * The topic's current number of partitions. There are more queues than this if the topic was
@@ -126,9 +137,14 @@ public final class ProducerCore {
    * is unknown waits for metadata first.
    */
   public List<ProducerEffect> send(OutgoingRecord record, long now) {
-    if (!hasCurrentMetadata || record.partition >= partitionCount) {
+    if (topicState != TopicState.CURRENT || record.partition >= partitionCount) {
       awaitingMetadata.add(new DeferredRecord(record, now));
       List<ProducerEffect> effects = new ArrayList<>();
+      maybeRequestMetadata(now, effects);
+      return effects;
+    }
+    if (hasOutdatedSettings) {
+      List<ProducerEffect> effects = new ArrayList<>(append(record, now));
       maybeRequestMetadata(now, effects);
       return effects;
     }
@@ -136,11 +152,22 @@ public final class ProducerCore {
   }
 
   /**
-   * Makes further records wait for new metadata, because the producer's own client has changed the
-   * topic. The number of partitions or the maximum batch size may be different now.
+   * Makes further records wait for new metadata, because the producer's own client has created or
+   * deleted the topic, or added partitions. A key may belong to another partition now.
    */
   public void handleTopicChanged() {
-    hasCurrentMetadata = false;
+    topicState = TopicState.AWAITING_CHANGE;
+    nextMetadataRequestAt = 0;
+  }
+
+  /**
+   * Makes further records request new metadata, because the producer's own client has changed the
+   * topic's settings. No record waits for it, since no broker may have it while the quorum is down.
+   * That includes a record above the old size limit, which later records would have to overtake or
+   * wait for.
+   */
+  public void handleSettingsChanged() {
+    hasOutdatedSettings = true;
     nextMetadataRequestAt = 0;
   }
 
@@ -270,6 +297,9 @@ public final class ProducerCore {
       @Nullable UUID newTopicId, int newMaxBatchBytes, List<PartitionState> partitions, long now) {
     List<ProducerEffect> effects = new ArrayList<>();
     if (newTopicId == null || partitions.isEmpty()) {
+      if (topicState == TopicState.AWAITING_CHANGE) {
+        topicState = TopicState.NOT_FOUND;
+      }
       return effects;
     }
     if (topicId != null && !topicId.equals(newTopicId)) {
@@ -277,7 +307,8 @@ public final class ProducerCore {
         queue.handleTopicRecreated(partitionCount, partitions.size(), effects);
       }
     }
-    hasCurrentMetadata = true;
+    topicState = TopicState.CURRENT;
+    hasOutdatedSettings = false;
     partitionCount = partitions.size();
     topicId = newTopicId;
     maxBatchBytes = newMaxBatchBytes;
@@ -316,20 +347,29 @@ public final class ProducerCore {
       }
     }
     if (!awaitingMetadata.isEmpty()) {
-      failDeferred(
-          now - settings.requestTimeout().toNanos(),
-          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-          notFoundMessage(),
-          effects);
+      expireDeferred(now - settings.requestTimeout().toNanos(), effects);
     }
   }
 
-  private String notFoundMessage() {
-    if (!hasCurrentMetadata) {
-      return "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
-          .formatted(topic, settings.deliveryTimeout());
-    }
-    return "topic '%s' only has partitions 0 to %s".formatted(topic, partitionCount - 1);
+  /** Fails the records that have waited too long for metadata, and says what they waited for. */
+  private void expireDeferred(long cutoffNanos, List<ProducerEffect> effects) {
+    String reason =
+        switch (topicState) {
+          case NOT_FOUND ->
+              "topic '%s' was not found within the delivery timeout of %s; create it, or check the name"
+                  .formatted(topic, settings.deliveryTimeout());
+          case AWAITING_CHANGE ->
+              ("this client has created, deleted or added partitions to topic '%s', and no broker sent metadata with that change"
+                      + " within the delivery timeout of %s; check that the brokers and a majority of the voters are running")
+                  .formatted(topic, settings.deliveryTimeout());
+          case CURRENT ->
+              "topic '%s' only has partitions 0 to %s".formatted(topic, partitionCount - 1);
+        };
+    ErrorCode error =
+        topicState == TopicState.AWAITING_CHANGE
+            ? ErrorCode.REQUEST_TIMED_OUT
+            : ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+    failDeferred(cutoffNanos, error, reason, effects);
   }
 
   /**
@@ -383,11 +423,7 @@ public final class ProducerCore {
       hasPendingRecords |= !queue.isIdle();
     }
     if (!awaitingMetadata.isEmpty()) {
-      failDeferred(
-          now - settings.deliveryTimeout().toNanos(),
-          ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
-          notFoundMessage(),
-          effects);
+      expireDeferred(now - settings.deliveryTimeout().toNanos(), effects);
     }
     if (hasPendingRecords && now >= nextMetadataRequestAt) {
       maybeRequestMetadata(now, effects);
@@ -426,7 +462,7 @@ public final class ProducerCore {
         effects.add(
             rejectionOf(
                 deferred.record(),
-                hasCurrentMetadata ? deferred.record().partition : -1,
+                topicState == TopicState.CURRENT ? deferred.record().partition : -1,
                 error,
                 reason));
       } else {
@@ -452,7 +488,10 @@ public final class ProducerCore {
     String notFound =
         "%s before topic '%s' was found; check that it exists".formatted(reason, topic);
     failDeferred(
-        Long.MAX_VALUE, ErrorCode.CLIENT_CLOSED, hasCurrentMetadata ? reason : notFound, effects);
+        Long.MAX_VALUE,
+        ErrorCode.CLIENT_CLOSED,
+        topicState == TopicState.NOT_FOUND ? notFound : reason,
+        effects);
     queues.forEach(queue -> queue.failPending(ErrorCode.CLIENT_CLOSED, reason, effects));
     flushes.completeFinished(effects);
     return effects;

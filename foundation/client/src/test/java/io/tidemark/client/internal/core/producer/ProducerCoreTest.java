@@ -244,6 +244,50 @@ class ProducerCoreTest {
   }
 
   @Test
+  void after_a_change_of_settings_records_are_sent_at_once_and_request_metadata_until_it_arrives() {
+    producer.core.handleSettingsChanged();
+
+    for (int i = 0; i < 2; i++) {
+      producer.send("a");
+      assertEquals(1, producer.drainEffects(RequestMetadata.class).size());
+      List<SendBatch> sent = producer.drainSentBatches();
+      assertEquals(1, sent.size());
+      producer.acknowledge(sent.get(0), i + 1);
+      producer.advanceMillis(200);
+    }
+
+    producer.setLeader(1, 1);
+    producer.send("b");
+    assertEquals(List.of(), producer.drainEffects(RequestMetadata.class));
+  }
+
+  @Test
+  void a_record_that_times_out_waiting_for_its_clients_change_says_what_it_waited_for() {
+    producer.core.handleTopicChanged();
+    producer.send("a");
+
+    producer.advanceMillis(SETTINGS.deliveryTimeout().toMillis());
+
+    Failed failed = producer.drainEffects(Failed.class).get(0);
+    assertThat(failed.reason()).contains("no broker sent metadata with that change");
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, failed.error());
+    assertFalse(failed.mayBeWritten());
+  }
+
+  @Test
+  void a_record_fails_as_not_found_once_a_broker_has_confirmed_its_clients_deletion() {
+    producer.core.handleTopicChanged();
+    producer.send("a");
+    producer.core.handleMetadata(null, 0, List.of(), producer.now);
+
+    producer.advanceMillis(SETTINGS.deliveryTimeout().toMillis());
+
+    Failed failed = producer.drainEffects(Failed.class).get(0);
+    assertThat(failed.reason()).contains("was not found");
+    assertEquals(ErrorCode.UNKNOWN_TOPIC_OR_PARTITION, failed.error());
+  }
+
+  @Test
   void a_batch_fails_at_once_if_the_recreated_topic_lacks_its_partition() {
     producer.setPartitionCount(2);
     producer.send(1, "a");
