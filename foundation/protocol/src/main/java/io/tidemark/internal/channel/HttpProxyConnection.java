@@ -74,6 +74,12 @@ final class HttpProxyConnection implements FramedConnection.UnframedHandler {
     }
   }
 
+  /** A client may shut down its sending side and still wait for the response. */
+  @Override
+  public boolean staysOpenAfterEndOfInput() {
+    return request.hasHeaders();
+  }
+
   private RequestSlots<HttpProxyConnection> slots() {
     return request.isProbe() ? port.probeSlots : port.otherSlots;
   }

@@ -127,6 +127,38 @@ class HttpProxyConnectionTest {
     }
   }
 
+  @Test
+  void a_request_line_that_is_not_ascii_is_rejected_instead_of_changed() {
+    for (String target : List.of("/topics/a\u00c3\u00bc", "/topics?name=a\u00c3\u00bc")) {
+      ByteBuffer request = bytesOf("DELETE " + target + " HTTP/1.1\r\n\r\n");
+      assertThrows(
+          IllegalArgumentException.class, () -> new HttpRequestBuffer(Set.of()).add(request));
+    }
+  }
+
+  @Test
+  void a_client_that_shuts_down_its_sending_side_gets_the_response() throws IOException {
+    Socket client = send(METRICS);
+    client.shutdownOutput();
+    Socket forwarded = accept(METRICS);
+    // Another round through the proxy lets it see the end of the first client's input.
+    send(PROBE);
+    accept(PROBE);
+
+    write(forwarded, "response");
+    forwarded.close();
+
+    assertEquals("response", new String(client.getInputStream().readAllBytes(), ISO_8859_1));
+  }
+
+  @Test
+  void bare_line_feeds_end_the_headers_and_reach_the_server_with_carriage_returns() {
+    HttpRequestBuffer request = new HttpRequestBuffer(Set.of());
+    assertFalse(request.add(bytesOf("PUT /a HTTP/1.1\nA: b\n")));
+    assertTrue(request.add(bytesOf("\nbody\n")));
+    assertEquals(bytesOf("PUT /a HTTP/1.1\r\nA: b\r\n\r\nbody\n"), request.takeUnsent());
+  }
+
   private static void respondUntilClosed(Socket socket, CompletableFuture<Void> closed) {
     byte[] part = new byte[64 << 10];
     try {

@@ -9,6 +9,7 @@ import io.tidemark.internal.memory.DirectMemory;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.security.ConnectionLimits;
+import java.io.EOFException;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.InetAddress;
@@ -81,6 +82,11 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   public interface UnframedHandler extends Handler {
     /** Handles the bytes of one read. The buffer is valid only during the call. */
     void handleBytes(ByteBuffer bytes);
+
+    /** Returns whether to keep the connection for sending after the peer's last byte. */
+    default boolean staysOpenAfterEndOfInput() {
+      return false;
+    }
 
     @Override
     default void handleFrame(byte kind, ByteBuffer body) {
@@ -291,6 +297,12 @@ public final class FramedConnection implements SelectorLoop.Selectable {
       }
       if (selected.isReadable()) {
         read(now);
+      }
+    } catch (EOFException e) {
+      if (handler instanceof UnframedHandler unframed && unframed.staysOpenAfterEndOfInput()) {
+        changeInterest(0, SelectionKey.OP_READ);
+      } else {
+        handleException(e);
       }
     } catch (IOException | RuntimeException e) {
       handleException(e);
