@@ -25,6 +25,7 @@ import io.tidemark.serialization.internal.ActorSystemCodec;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.zip.GZIPOutputStream;
@@ -136,6 +137,51 @@ class HostileValuesTest {
 
     assertForgeryIsRejected(new Json(""), nested, "100 levels");
     assertForgeryIsRejected(new Json(""), gzip(nested), "100 levels");
+  }
+
+  @Test
+  void cbor_references_count_with_the_length_of_what_they_refer_to() {
+    // The field "x" has an array with one string of 1,000 bytes, and then references to it.
+    String binary = "a16178d901009f5903e8" + "61".repeat(1_000);
+    String text = "a16178d901009f7903e8" + "61".repeat(1_000);
+    String reference = "d81900";
+    String bigIntegerTag = "c2";
+
+    assertReferencesAreRejected(binary, reference);
+    assertReferencesAreRejected(text, reference);
+    assertReferencesAreRejected(binary, bigIntegerTag + reference);
+  }
+
+  private void assertReferencesAreRejected(String first, String reference) {
+    byte[] bytes = HexFormat.of().parseHex(first + reference.repeat(25_000) + "ff");
+    assertForgeryIsRejected(new Cbor(""), bytes, "MiB of heap");
+  }
+
+  @Test
+  void a_value_with_too_many_tokens_is_rejected_even_if_padding_lets_it_decompress()
+      throws IOException {
+    byte[] objects = ("{\"other\":[" + "{},".repeat(700_000) + "{}]}").getBytes(UTF_8);
+
+    assertForgeryIsRejected(new Json(""), Arrays.copyOf(gzip(objects), 250_000), "MiB of heap");
+    assertFails(
+        () -> Deserializer.json(Json.class).deserialize("orders", ByteBuffer.wrap(objects)),
+        "MiB of heap");
+    assertFails(
+        () ->
+            io.tidemark.serialization.Serializer.json(int[].class)
+                .serialize("orders", new int[1_400_000]),
+        "MiB of heap");
+  }
+
+  @Test
+  void a_full_batch_of_the_smallest_tokens_and_a_long_text_are_within_the_budget()
+      throws Exception {
+    byte[] zeros = HexFormat.of().parseHex("a161789f" + "00".repeat(1_052_672) + "ff");
+    readRecord(Cbor.class, Cbor.class.getName(), zeros);
+
+    Json text = new Json("a".repeat(4 << 20));
+    ByteBuffer bytes = io.tidemark.serialization.Serializer.json(Json.class).serialize("a", text);
+    assertEquals(text, Deserializer.json(Json.class).deserialize("a", bytes));
   }
 
   @Test

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
 import io.tidemark.serialization.internal.ActorSystemCodec;
 import io.tidemark.serialization.internal.DefaultJsonMapper;
+import io.tidemark.serialization.internal.DocumentBudget;
 import io.tidemark.serialization.internal.ExpectedClassCheck;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -56,22 +57,27 @@ public interface Deserializer<T> {
     return (topic, data) -> StandardCharsets.UTF_8.newDecoder().decode(data).toString();
   }
 
-  /** Returns a deserializer that reads JSON with Jackson and ignores unknown properties. */
+  /**
+   * Returns a deserializer that reads JSON with Jackson and ignores unknown properties. It rejects
+   * a value that would need more than about 40 MiB of heap.
+   */
   static <T> Deserializer<T> json(Class<T> type) {
     return json(type, DefaultJsonMapper.MAPPER);
   }
 
-  /** Returns a deserializer that reads JSON with your own mapper. */
+  /** Returns a deserializer that reads JSON with your own mapper, and with the same limit. */
   static <T> Deserializer<T> json(Class<T> type, ObjectMapper mapper) {
     ObjectReader reader = mapper.readerFor(type);
-    return (topic, data) -> reader.readValue(new ByteBufferBackedInputStream(data));
+    return (topic, data) -> {
+      DocumentBudget.check(mapper, data);
+      return reader.readValue(new ByteBufferBackedInputStream(data));
+    };
   }
 
   /**
    * Returns a deserializer for the output of {@link Serializer#ofSystem}. A record that names an
    * unexpected class or serializer is rejected before any object is created. So is a record that
-   * the serializer would decompress beyond a limit, or pass on to a serializer of the writer's
-   * choice.
+   * the serializer would expand beyond a limit, or pass on to a serializer of the writer's choice.
    *
    * @param type the class or common superclass of the expected objects. Avoid {@code Object},
    *     because whoever writes to the topic can choose any subclass

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import io.tidemark.serialization.internal.ActorSystemCodec;
 import io.tidemark.serialization.internal.DefaultJsonMapper;
+import io.tidemark.serialization.internal.DocumentBudget;
 import io.tidemark.serialization.internal.JsonMappers;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
@@ -67,7 +68,12 @@ public interface Serializer<T> {
     // A writer for the declared type would leave out the fields of a subclass.
     ObjectWriter writer =
         JsonMappers.isPolymorphic(type, mapper) ? mapper.writerFor(type) : mapper.writer();
-    return (topic, data) -> ByteBuffer.wrap(writer.writeValueAsBytes(data));
+    return (topic, data) -> {
+      ByteBuffer bytes = ByteBuffer.wrap(writer.writeValueAsBytes(data));
+      // Otherwise a producer could store a record that Deserializer.json rejects.
+      DocumentBudget.check(mapper, bytes);
+      return bytes;
+    };
   }
 
   /**

@@ -23,9 +23,9 @@ import java.util.stream.Stream;
  * part of it on to whichever serializer the input names. A few bytes could thus exhaust the heap or
  * the stack. This class is thread-safe.
  *
- * <p>Invariant: a value that passes expands only within {@link CompressedValueLimit}, and none of
- * Akka's serializers passes it on to another. What an application's own serializer does with the
- * content is up to the application.
+ * <p>Invariant: a value that passes expands only within {@link CompressedValueLimit} and, if it is
+ * for Jackson, {@link DocumentBudget}. None of Akka's serializers passes it on to another. What an
+ * application's own serializer does with the content is up to the application.
  */
 public final class SerializerInputCheck {
   private static final int MAX_DEPTH = 100;
@@ -141,8 +141,10 @@ public final class SerializerInputCheck {
   /** Reads the document's tokens, which takes no stack, without creating any of its objects. */
   private static void checkStructure(JacksonReader reader, byte[] bytes) {
     try (JsonParser parser = reader.mapper().createParser(reader.decompress().apply(bytes))) {
+      DocumentBudget budget = new DocumentBudget();
       int depth = 0;
       for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+        budget.charge(token, parser);
         if (token.isStructStart() && ++depth > MAX_DEPTH) {
           throw new IllegalArgumentException(
               "the value is nested more than %s levels deep; use a flatter structure"
