@@ -37,6 +37,12 @@ class ReadmeProgramTest {
       </configuration>
       """;
 
+  /**
+   * Matches SLF4J's notice that it has replayed a call. The guardian and the logger of any typed
+   * actor system can race to initialize SLF4J, before Tidemark's code has run.
+   */
+  private static final String REPLAY_NOTICE = "SLF4J.*(been intercepted|being replayed|#replay).*";
+
   @TempDir private Path dir;
   private String settings;
   private int port;
@@ -76,7 +82,9 @@ class ReadmeProgramTest {
     int shutdownStart = output.indexOf("Running CoordinatedShutdown");
     assertThat(shutdownStart).as("the start of the shutdown in %s", output).isPositive();
 
-    assertThat(output.lines()).noneMatch(line -> line.matches("(WARN|ERROR|SLF4J)\\b.*"));
+    assertThat(output.lines())
+        .filteredOn(line -> !line.matches(REPLAY_NOTICE))
+        .noneMatch(line -> line.matches("(WARN|ERROR|SLF4J)\\b.*"));
     assertThat(output.substring(0, shutdownStart)).doesNotContain("dead letter");
     assertThat(output.lines().filter(line -> line.contains("dead letter")))
         .noneMatch(line -> line.contains("[io.tidemark.") || line.contains("GracefulShutdown"));
