@@ -20,6 +20,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -63,6 +64,11 @@ public final class PartitionScaleCommand implements Callable<Integer> {
   @Option(names = "--kill-controller", description = "Kills the active controller's node.")
   private boolean killsController;
 
+  @Option(
+      names = "--rolling-restart",
+      description = "Finally stops each node gracefully, and starts it again.")
+  private boolean restartsAll;
+
   @Override
   public Integer call() throws Exception {
     cluster.check();
@@ -71,6 +77,7 @@ public final class PartitionScaleCommand implements Callable<Integer> {
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("partitions", partitions);
     parameters.put("killController", killsController);
+    parameters.put("rollingRestart", restartsAll);
     time.addTo(parameters);
     cluster.addTo(parameters);
     BenchCluster.NodeOptions withMetrics =
@@ -107,6 +114,11 @@ public final class PartitionScaleCommand implements Callable<Integer> {
 
     RunResults measure() throws Exception {
       count("create", "creating and writing", this::create);
+      figures.add(
+          "createIsrRemovals",
+          "  followers removed from an ISR",
+          linesWith("from the in-sync replicas", BenchCluster.IDS),
+          0);
       IdleClusterCommand.measureIdle(bench, time, figures);
       int controller = await(bench.client().describeCluster()).controllerId();
       int victim = killsController ? controller : LeaderPlacement.other(controller);
@@ -121,8 +133,11 @@ public final class PartitionScaleCommand implements Callable<Integer> {
           linesWith("is out of service", survivors)
               + Math.max(
                   0, linesWith("no longer running: [" + victim + "]", survivors.subList(0, 1)) - 1);
+      figures.add("restartedCpuSeconds", "  CPU seconds, restarted node", victimCpu, 1);
+      if (restartsAll) {
+        restartGracefully();
+      }
       return figures
-          .add("restartedCpuSeconds", "  CPU seconds, restarted node", victimCpu, 1)
           .add(
               "elections",
               "controller elections",
@@ -178,6 +193,26 @@ public final class PartitionScaleCommand implements Callable<Integer> {
     private void restart(int victim) throws Exception {
       bench.nodes().start(victim);
       awaitAll("in sync again", it -> it.isr().size() == BenchCluster.NODES);
+    }
+
+    /** Restarts the controller's node last, so that its stop requires the only election. */
+    private void restartGracefully() throws Exception {
+      int controller = await(bench.client().describeCluster()).controllerId();
+      List<Integer> order = new ArrayList<>(BenchCluster.IDS);
+      order.sort(Comparator.comparing(id -> id == controller));
+      long longestStopNanos = 0;
+      for (int id : order) {
+        long began = System.nanoTime();
+        bench.nodes().stop(id);
+        longestStopNanos = Math.max(longestStopNanos, System.nanoTime() - began);
+        writeToEach();
+        restart(id);
+      }
+      writeToEach();
+      long handovers = linesWith("has handed over its leaderships", BenchCluster.IDS);
+      figures
+          .add("longestStopSeconds", "longest graceful stop, s", longestStopNanos / 1e9, 1)
+          .faultIf(handovers < order.size(), "a node stopped before it had handed over");
     }
 
     /** Each partition has one record of each earlier round, so the offsets show any loss. */
