@@ -22,8 +22,7 @@ class StandaloneSettingsTest {
   private static final List<String> TUNING =
       List.of(
           "akka.actor.default-dispatcher.fork-join-executor.parallelism-min",
-          "akka.remote.artery.advanced.buffer-pool-size",
-          "akka.remote.artery.advanced.maximum-frame-size");
+          "akka.remote.artery.advanced.buffer-pool-size");
 
   private static final List<String> SHORTENED_WAITS =
       List.of(

@@ -42,6 +42,7 @@ class TidemarkSettingsTest {
         "tidemark.broker.id | -1 | -1 | 0 to 2147483647",
         "tidemark.broker.id | one | one | 0 to 2147483647",
         "tidemark.broker.id | 2147483648 | 2147483648 | 0 to 2147483647",
+        "akka.remote.artery.advanced.maximum-frame-size | 128KiB | 131072 | 262144 to 1073741824 bytes",
         "tidemark.broker.rack | [] | [] | a text",
         "tidemark.controller.voters | [] | [] | a list of host:port, one for each voter",
         "tidemark.controller.voters | null | nothing | a list of host:port, one for each voter",

@@ -9,6 +9,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ReportLostLogs;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
 import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
@@ -85,8 +86,7 @@ final class BrokerLifecycle {
     }
     long attemptId = request.beginAttempt(nowNanos + REQUEST_TIMEOUT_NANOS);
     if (phase == Phase.REGISTERING) {
-      return Optional.of(
-          new OutgoingRequest(attemptId, registration.withMetadataOffset(metadataOffset)));
+      return Optional.of(new OutgoingRequest(attemptId, nextRegistrationRequest(metadataOffset)));
     }
     Heartbeat heartbeat =
         new Heartbeat(
@@ -98,6 +98,14 @@ final class BrokerLifecycle {
             loadedStandbys,
             clock.readingForHeartbeat(nowNanos));
     return Optional.of(new OutgoingRequest(attemptId, heartbeat));
+  }
+
+  /** Returns the registration, or first a part of the lost logs if they do not fit into it. */
+  private ControllerRequest nextRegistrationRequest(long metadataOffset) {
+    RegisterBroker current = registration.withMetadataOffset(metadataOffset);
+    return current.lost().size() <= RegisterBroker.MAX_LOST
+        ? current
+        : new ReportLostLogs(current.withLostLogs(0, RegisterBroker.MAX_LOST));
   }
 
   /** Sets the partitions whose standbys are ready to lead, which the next heartbeats list. */
@@ -120,6 +128,10 @@ final class BrokerLifecycle {
     if (response instanceof BrokerRegistered registered && registered.error() == ErrorCode.NONE) {
       brokerEpoch = registered.brokerEpoch();
       phase = isShutdownRequested ? Phase.SHUTTING_DOWN : Phase.ALIVE;
+      request.complete(nowNanos);
+    } else if (response instanceof ControllerResponse.Done) {
+      // The controller has recorded the first part of the lost logs.
+      registration = registration.withLostLogs(RegisterBroker.MAX_LOST, registration.lost().size());
       request.complete(nowNanos);
     } else if (response instanceof HeartbeatAnswered heartbeat
         && heartbeat.error() == ErrorCode.NONE) {

@@ -43,7 +43,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>On a {@link Tick} after the session timeout, {@code BrokerLiveness} fences that broker,
  *       that is, takes it out of service. {@code PartitionLeaderElection} chooses a new leader from
  *       the remaining ISR, and increases the leader epoch.
- *   <li>Both changes are returned as one atomic {@link ControllerEffect.Append}.
+ *   <li>Both changes are returned as an {@link ControllerEffect.Append}. If the broker has hundreds
+ *       of partitions, further appends follow on the next ticks.
  *   <li>Once the quorum has committed these records, the brokers apply them, and the followers
  *       begin to fetch from the new leader.
  * </ol>
@@ -98,13 +99,34 @@ public final class ControllerCore {
    */
   public List<ControllerEffect> on(ControllerInput input, long nowNanos) {
     List<ControllerEffect> effects = new ArrayList<>();
-    MetadataImage imageBefore = active == null ? MetadataImage.EMPTY : active.latestImage();
     if (active != null) {
       // The controller reads no heartbeats while it is paused, for example by garbage collection.
       // If that time counted against the brokers' sessions, the next tick would fence them all.
       active.detectPause(nowNanos);
     }
+    if (active == null || !active.postpone(input, effects)) {
+      effects.addAll(step(input, nowNanos));
+    }
+    if (active != null && input instanceof Tick) {
+      handlePostponedRequests(active, nowNanos, effects);
+    }
+    return effects;
+  }
 
+  /** Handles the requests that have waited for a large change, until they have filled a batch. */
+  private void handlePostponedRequests(
+      ActiveController controller, long nowNanos, List<ControllerEffect> effects) {
+    long limitOffset = controller.latestImage().nextOffset() + settings.maxBatchRecords();
+    ControllerInput request;
+    while (controller.latestImage().nextOffset() < limitOffset
+        && (request = controller.pollPostponed()) != null) {
+      effects.addAll(step(request, nowNanos));
+    }
+  }
+
+  private List<ControllerEffect> step(ControllerInput input, long nowNanos) {
+    List<ControllerEffect> effects = new ArrayList<>();
+    MetadataImage imageBefore = active == null ? MetadataImage.EMPTY : active.latestImage();
     if (input instanceof Activated activated) {
       activate(activated, nowNanos, effects);
     } else if (input instanceof Deactivated) {
@@ -191,6 +213,19 @@ public final class ControllerCore {
         reject(
             ErrorCode.NOT_CONTROLLER,
             "this node is not the active controller, so it did nothing; ask the quorum's leader"));
+  }
+
+  /**
+   * Returns whether a change that takes several batches can continue, or the requests that have
+   * waited for it can be handled. The caller then sends a tick without waiting for the next one.
+   */
+  public boolean isReadyToContinue() {
+    return active != null && active.isReadyToContinue();
+  }
+
+  /** Returns the maximum number of records in a batch of the metadata log. */
+  public int maxBatchRecords() {
+    return settings.maxBatchRecords();
   }
 
   /**

@@ -35,12 +35,12 @@ final class ControllerExceptionGuard {
   }
 
   /**
-   * Runs a step of the controller's periodic work, and undoes it if it throws. No requester awaits
-   * a response.
+   * Runs work that computes no response itself, and undoes it if it throws. Returns whether it has
+   * succeeded, in the form of a response.
    */
-  static void runOrRollBack(
+  static ControllerResponse runOrRollBack(
       MetadataBatchBuilder changes, List<ControllerEffect> effects, Runnable step) {
-    decideOrRollBack(
+    return decideOrRollBack(
         changes,
         effects,
         it -> {

@@ -13,6 +13,8 @@ import java.util.Map;
  *     mistake causes a failover, but loses no committed records unless a topic allows unclean
  *     elections
  * @param maxPendingReplies maximum number of requests that wait for their records to be committed
+ * @param maxBatchRecords maximum number of records in a batch of the metadata log. It also bounds
+ *     how many partitions the controller changes before it serves the quorum again
  * @param leaderBalanceInterval how often leaderships return to the preferred leaders
  * @param topicDefaults settings for new topics that do not specify them, see {@link TopicConfig}
  * @param healing the delays before failed nodes are replaced and replicas are rebalanced
@@ -22,6 +24,7 @@ import java.util.Map;
 public record ControllerSettings(
     Duration sessionTimeout,
     int maxPendingReplies,
+    int maxBatchRecords,
     Duration leaderBalanceInterval,
     Map<String, String> topicDefaults,
     HealingSettings healing,
@@ -32,7 +35,8 @@ public record ControllerSettings(
   public static final ControllerSettings DEFAULT =
       new ControllerSettings(
           Duration.ofSeconds(2),
-          10_000,
+          /* maxPendingReplies= */ 10_000,
+          /* maxBatchRecords= */ 500,
           Duration.ofSeconds(30),
           Map.of(),
           HealingSettings.DEFAULT,
@@ -48,6 +52,10 @@ public record ControllerSettings(
     if (maxPendingReplies < 1) {
       throw new IllegalArgumentException(
           "maxPendingReplies = " + maxPendingReplies + "; allowed: from 1");
+    }
+    if (maxBatchRecords < 1) {
+      throw new IllegalArgumentException(
+          "maxBatchRecords = " + maxBatchRecords + "; allowed: from 1");
     }
   }
 }

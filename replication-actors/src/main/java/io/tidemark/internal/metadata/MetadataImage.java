@@ -31,7 +31,9 @@ import org.pcollections.HashTreePSet;
 import org.pcollections.OrderedPSet;
 import org.pcollections.PMap;
 import org.pcollections.PSet;
+import org.pcollections.PVector;
 import org.pcollections.TreePMap;
+import org.pcollections.TreePVector;
 
 /**
  * An immutable view of the cluster's metadata, such as brokers, topics and partition leaders. Each
@@ -64,6 +66,8 @@ import org.pcollections.TreePMap;
  * @param settings the settings that operators have changed at run time, such as client quotas
  * @param hostings which nodes run each state machine type or the entity journal, by topic name;
  *     removed types keep an entry
+ * @param openTransaction the last records before {@code nextOffset} if they belong to a transaction
+ *     whose end has not been read; see {@link MetadataBatchCodec}. They have no effect yet
  */
 public record MetadataImage(
     long nextOffset,
@@ -81,7 +85,8 @@ public record MetadataImage(
     FeaturesImage features,
     NodesImage nodes,
     RuntimeSettings settings,
-    PMap<String, StateMachineHosts> hostings) {
+    PMap<String, StateMachineHosts> hostings,
+    PVector<MetadataRecord> openTransaction) {
   static final int MAX_DELETED_TOPICS = 10_000;
 
   public static final MetadataImage EMPTY =
@@ -101,22 +106,20 @@ public record MetadataImage(
           FeaturesImage.NONE,
           NodesImage.NONE,
           RuntimeSettings.NONE,
-          TreePMap.empty());
+          TreePMap.empty(),
+          TreePVector.empty());
 
   private static final Comparator<PartitionId> BY_TOPIC_AND_NUMBER =
       Comparator.comparing(PartitionId::topicId).thenComparingInt(PartitionId::partition);
 
   /**
-   * Returns the image that results from applying the next record of the metadata log.
+   * Returns the image that results from applying the next record of the metadata log. This aborts
+   * an open transaction.
    *
    * @throws IllegalArgumentException when the record does not fit the metadata before it
    */
   public MetadataImage apply(long offset, MetadataRecord record) {
-    require(
-        offset == nextOffset,
-        "expected the record at offset %s, but got offset %s",
-        nextOffset,
-        offset);
+    requireNextOffset(offset);
     Draft draft = new Draft(this);
     if (record instanceof ClusterNamed r) {
       draft.clusterId = r.clusterId();
@@ -218,6 +221,22 @@ public record MetadataImage(
       throw new IllegalArgumentException("unknown record " + record);
     }
     return draft.build(offset + 1);
+  }
+
+  /** Returns the image in which the next record is added to the open transaction. */
+  MetadataImage holdBack(long offset, MetadataRecord record) {
+    requireNextOffset(offset);
+    Draft draft = new Draft(this);
+    draft.openTransaction = openTransaction.plus(record);
+    return draft.build(offset + 1);
+  }
+
+  private void requireNextOffset(long offset) {
+    require(
+        offset == nextOffset,
+        "expected the record at offset %s, but got offset %s",
+        nextOffset,
+        offset);
   }
 
   /** Returns whether the partition's topic is known to be deleted. */
@@ -508,6 +527,7 @@ public record MetadataImage(
     private NodesImage nodes;
     private RuntimeSettings settings;
     private PMap<String, StateMachineHosts> hostings;
+    private PVector<MetadataRecord> openTransaction = TreePVector.empty();
 
     private Draft(MetadataImage image) {
       clusterId = image.clusterId;
@@ -611,7 +631,8 @@ public record MetadataImage(
           features,
           nodes,
           settings,
-          hostings);
+          hostings,
+          openTransaction);
     }
   }
 }

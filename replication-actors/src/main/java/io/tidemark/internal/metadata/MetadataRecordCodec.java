@@ -85,7 +85,7 @@ public final class MetadataRecordCodec {
 
   /**
    * Makes Jackson write a {@link PartitionState} as an array without field names. A broker failure
-   * changes all of that broker's partitions in one batch, which must stay small.
+   * writes a record for each of that broker's partitions, so these records must stay small.
    */
   @JsonFormat(shape = JsonFormat.Shape.ARRAY)
   @JsonPropertyOrder({

@@ -13,13 +13,17 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ReportLostLogs;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
+import io.tidemark.internal.protocol.controller.ControllerResponse.Done;
 import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.internal.protocol.controller.MedianTime;
 import io.tidemark.internal.retry.RequestIdGenerator;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
 class BrokerLifecycleTest {
@@ -62,6 +66,30 @@ class BrokerLifecycleTest {
 
     assertEquals(registration.withMetadataOffset(7), first.request());
     assertEquals(registration.withMetadataOffset(7), second.request());
+  }
+
+  @Test
+  void a_broker_with_very_many_lost_logs_reports_them_in_parts_and_registers_with_the_last() {
+    List<PartitionId> lost =
+        IntStream.range(0, 4_500).mapToObj(number -> new PartitionId(FRESH, number)).toList();
+    var damaged =
+        new BrokerLifecycle(
+            BrokerFixtures.registration(
+                1, FRESH, FRESH, null, "host:1", 0, "", 1 << 20, true, lost),
+            new RequestIdGenerator(1));
+    List<PartitionId> reported = new ArrayList<>();
+
+    for (int part = 0; part < 2; part++) {
+      OutgoingRequest report = damaged.pollRequest(7, false, 0).orElseThrow();
+      reported.addAll(((ReportLostLogs) report.request()).registration().lost());
+      // The second response is a duplicate, which must not confirm the next part.
+      damaged.handleResponse(report.requestId(), new Done(ErrorCode.NONE), FRESH, 0);
+      damaged.handleResponse(report.requestId(), new Done(ErrorCode.NONE), FRESH, 0);
+    }
+    reported.addAll(
+        ((RegisterBroker) damaged.pollRequest(7, false, 0).orElseThrow().request()).lost());
+
+    assertEquals(lost, reported);
   }
 
   @Test

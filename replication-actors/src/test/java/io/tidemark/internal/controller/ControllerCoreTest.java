@@ -224,6 +224,7 @@ class ControllerCoreTest {
             new ControllerSettings(
                 Duration.ofSeconds(2),
                 /* maxPendingReplies= */ 2,
+                ControllerSettings.DEFAULT.maxBatchRecords(),
                 Duration.ofSeconds(30),
                 Map.of(),
                 HealingSettings.DEFAULT,

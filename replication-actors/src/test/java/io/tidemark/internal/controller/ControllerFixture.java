@@ -95,6 +95,7 @@ public final class ControllerFixture {
     return new ControllerSettings(
         settings.sessionTimeout(),
         settings.maxPendingReplies(),
+        settings.maxBatchRecords(),
         settings.leaderBalanceInterval(),
         Map.of(TopicConfig.RETENTION_TIME, "36500 d"),
         HealingSettings.DEFAULT,
@@ -202,6 +203,8 @@ public final class ControllerFixture {
     }
     if (commitsAtOnce && !(input instanceof Committed)) {
       send(new Committed(image.nextOffset()));
+    } else if (commitsAtOnce && core.isReadyToContinue()) {
+      send(new Tick());
     }
   }
 

@@ -1,12 +1,10 @@
 package io.tidemark.internal.metadata;
 
-import static io.tidemark.internal.metadata.PartitionStateBuilder.partitionOn;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.common.Acl;
-import io.tidemark.internal.controller.topic.NewPartitions;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
@@ -160,23 +158,6 @@ class MetadataRecordCodecTest {
     String text =
         new String(MetadataRecordCodec.encode(ONE_OF_EACH.get(2)), StandardCharsets.ISO_8859_1);
     assertThat(text).contains("broker-fenced");
-  }
-
-  @Test
-  void changes_to_the_maximum_number_of_partitions_fit_one_batch_of_two_mebibytes() {
-    PartitionState large =
-        partitionOn(1_001, 1_002, 1_003)
-            .isr(List.of(1_001, 1_002))
-            .leader(1_001)
-            .leaderEpoch(70_000)
-            .partitionEpoch(70_000)
-            .build();
-    int size =
-        MetadataRecordCodec.encode(new PartitionChanged(new PartitionId(ID, 999), large)).length;
-    int overheadOfARecord = 16;
-    assertThat(NewPartitions.MAX_PARTITIONS_PER_CLUSTER * (size + overheadOfARecord))
-        .as("size " + size)
-        .isLessThan(2 << 20);
   }
 
   @Test

@@ -145,7 +145,8 @@ public record ClusterTopology(
             /* singleNodeBootstrapDelayMs= */ 0),
         new ControllerSettings(
             Duration.ofMillis(900),
-            random.happens(0.2) ? 3 : 1_000,
+            /* maxPendingReplies= */ random.happens(0.2) ? 3 : 1_000,
+            /* maxBatchRecords= */ 1 + (int) (lagMs % 3),
             Duration.ofMillis(1_500),
             Map.of(),
             !heals

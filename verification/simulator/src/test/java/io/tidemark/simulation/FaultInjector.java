@@ -35,6 +35,11 @@ final class FaultInjector {
       case CRASH_AFTER_ACK -> faults.armAfterAck(salt);
       case CRASH_AFTER_VOTE -> faults.armAfterVote(salt);
       case CRASH_AFTER_COMMIT -> faults.armAfterCommit(salt);
+      case CRASH_DURING_LARGE_CHANGE -> {
+        // A broker that is reported dead gives the controller a large change to make.
+        faults.armDuringLargeChange(salt);
+        return inject(Kind.FALSE_SUSPICION);
+      }
       case LOSE_POWER_EVERYWHERE -> {
         for (SimulatedNode node : sim.nodes()) {
           if (node.isUp()) {

@@ -50,6 +50,7 @@ public final class FaultScheduler {
   private SeededRandom crashAfterAck;
   private SeededRandom crashAfterVote;
   private SeededRandom crashAfterCommit;
+  private SeededRandom crashDuringLargeChange;
   private RaftFigure8Fault figure8Fault;
   private long misdirectUntil;
   private long damageUntil;
@@ -123,6 +124,10 @@ public final class FaultScheduler {
 
   void armAfterCommit(SeededRandom salt) {
     crashAfterCommit = salt;
+  }
+
+  void armDuringLargeChange(SeededRandom salt) {
+    crashDuringLargeChange = salt;
   }
 
   /**
@@ -257,6 +262,15 @@ public final class FaultScheduler {
         crashAfterCommit = null;
         sim.coverage.count("crashed-after-commit");
         crashSoon(member.node, salt, true, 400 * MS);
+      }
+      if (crashDuringLargeChange != null
+          && effect instanceof QuorumEffect.HighWatermarkMoved
+          && member.isActive()
+          && sim.invariants.isInLargeChange()) {
+        SeededRandom salt = crashDuringLargeChange;
+        crashDuringLargeChange = null;
+        sim.coverage.count("crashed-during-large-change");
+        crashSoon(member.node, salt, salt.happens(0.5), 400 * MS);
       }
     }
   }

@@ -1,5 +1,6 @@
 package io.tidemark.simulation;
 
+import static io.tidemark.simulation.engine.ClusterInvariant.LARGE_CHANGES_ARE_COMPLETED;
 import static io.tidemark.simulation.engine.ClusterInvariant.ONE_LEADER_PER_EPOCH;
 import static io.tidemark.simulation.engine.ClusterInvariant.ONLY_ACTIVE_NODES_GET_REPLICAS;
 import static io.tidemark.simulation.engine.ClusterInvariant.REPLICA_WITH_DATA_LOSS_IS_NOT_ELECTABLE;
@@ -12,9 +13,12 @@ import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.simulation.engine.InvariantViolation;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
+import java.util.stream.Collectors;
 
 /**
  * Checks the safety of replication and metadata in a simulation, against the invariants in {@code
@@ -111,6 +115,7 @@ public final class InvariantChecker {
     MetadataImage older = image;
     image = newer;
     sim.upgrades.checkCommittedMetadata(older, newer);
+    checkFencingIsCompletedFirst(older, newer);
     for (SimulatedNode node : sim.nodes()) {
       RegisteredBroker broker = newer.brokers().get(node.id);
       RegisteredBroker before = older.brokers().get(node.id);
@@ -135,6 +140,54 @@ public final class InvariantChecker {
     if (newer.brokers() != older.brokers()) {
       newer.partitions().keySet().forEach(id -> partition(id).checkWellFormed());
     }
+  }
+
+  /** Returns whether the committed metadata ends between two batches of one change. */
+  boolean isInLargeChange() {
+    return !image.openTransaction().isEmpty() || !fencedInSyncBrokers(image).isEmpty();
+  }
+
+  private static Set<Integer> fencedInSyncBrokers(MetadataImage image) {
+    return image.partitions().values().stream()
+        .flatMap(state -> state.isr().stream())
+        .filter(id -> image.requireBroker(id).fenced())
+        .collect(Collectors.toSet());
+  }
+
+  /** Checks that a batch after an unfinished fencing does nothing else than to continue it. */
+  private void checkFencingIsCompletedFirst(MetadataImage older, MetadataImage newer) {
+    if (!newer.openTransaction().isEmpty()) {
+      sim.coverage.count("transaction-unfinished");
+    }
+    Set<Integer> fenced = fencedInSyncBrokers(older);
+    if (fenced.isEmpty()) {
+      return;
+    }
+    sim.coverage.count("fencing-unfinished");
+    boolean isFinished = Collections.disjoint(fenced, fencedInSyncBrokers(newer));
+    for (RegisteredBroker broker : newer.brokers().values()) {
+      RegisteredBroker before = older.brokers().get(broker.id());
+      boolean hasRegistered = before == null || before.epoch() != broker.epoch();
+      if (hasRegistered ? !isFinished : before.fenced() != broker.fenced()) {
+        throw unfinishedFencing(fenced, "broker %s changes its status".formatted(broker.id()));
+      }
+    }
+    for (var entry : newer.partitions().entrySet()) {
+      PartitionState before = older.partition(entry.getKey());
+      PartitionState after = entry.getValue();
+      if (after != before
+          && (before == null
+              || !before.isr().containsAll(after.isr())
+              || !Collections.disjoint(fenced, after.isr()))) {
+        throw unfinishedFencing(fenced, "%s becomes %s".formatted(before, after));
+      }
+    }
+  }
+
+  private static InvariantViolation unfinishedFencing(Set<Integer> fenced, String event) {
+    return new InvariantViolation(
+        LARGE_CHANGES_ARE_COMPLETED,
+        "the fenced brokers %s are still in an ISR when %s".formatted(fenced, event));
   }
 
   private void brokerChanged(SimulatedNode node, RegisteredBroker before, RegisteredBroker broker) {

@@ -15,7 +15,6 @@ import io.tidemark.internal.controller.decision.PartitionLeaderElection;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.metadata.MetadataImage;
-import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.partition.ReplicaCore;
 import io.tidemark.internal.partition.leader.SimReplica;
@@ -435,8 +434,7 @@ final class PartitionChecker {
             && now.replicas().containsAll(both)
             && (now.leader() == PartitionState.NO_LEADER || now.isr().contains(now.leader()));
     for (int member : now.isr()) {
-      RegisteredBroker broker = image.brokers().get(member);
-      isWellFormed &= broker != null && !broker.fenced() && !now.offline().contains(member);
+      isWellFormed &= image.brokers().containsKey(member) && !now.offline().contains(member);
     }
     int minInsync = image.topicsById().get(id.topicId()).config().minIsr(now.replicationFactor());
     isWellFormed &= now.isr().size() < minInsync || now.elr().isEmpty();

@@ -14,6 +14,7 @@ import org.slf4j.Logger;
  */
 public final class ReplicaDataLossCheck {
   private static final Logger LOG = EscapingLogger.of(ReplicaDataLossCheck.class);
+  private static final int MAX_LOGGED = 20;
 
   private ReplicaDataLossCheck() {}
 
@@ -35,10 +36,10 @@ public final class ReplicaDataLossCheck {
     if (!lost.isEmpty()) {
       LOG.warn(
           "{} logs in {} were removed or are incomplete after a disk error. They are copied again"
-              + " from other replicas: {}",
+              + " from other replicas. The first of them are {}",
           lost.size(),
           storage.directory().path(),
-          lost);
+          lost.stream().limit(MAX_LOGGED).toList());
     }
     return lost;
   }

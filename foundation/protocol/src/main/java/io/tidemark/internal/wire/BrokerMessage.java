@@ -120,7 +120,7 @@ public sealed interface BrokerMessage {
   record TopicsListed(ErrorCode error, Map<String, UUID> topics, long metadataOffset)
       implements ControlMessage {
     /** Limits the size of the response, because a name can have 249 characters. */
-    public static final int MAX_TOPICS = 1_000;
+    public static final int MAX_TOPICS = 500;
 
     public static TopicsListed failed(ErrorCode error) {
       return new TopicsListed(error, Map.of(), MetadataOffsets.NONE);

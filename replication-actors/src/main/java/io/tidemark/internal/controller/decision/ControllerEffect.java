@@ -15,7 +15,7 @@ import java.util.List;
 public sealed interface ControllerEffect {
 
   /**
-   * Appends the records to the metadata log as one atomic batch.
+   * Appends the records to the metadata log, so that they take effect atomically.
    *
    * @param baseOffset the offset that the controller expects the first record to get
    */

@@ -1,6 +1,7 @@
 package io.tidemark.internal.controller.decision;
 
 import io.tidemark.internal.controller.decision.PartitionLeaderElection.Loss;
+import io.tidemark.internal.metadata.MetadataBatchCodec;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -24,23 +25,35 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 
 /**
- * Collects the records of one controller decision, which are then appended to the metadata log as
- * an atomic batch. For example, fencing a broker and electing new leaders for its partitions take
- * effect together. Each record is immediately applied to the builder's own view of the metadata, so
- * that later steps of the decision see it.
+ * Collects the records of one controller decision, which then take effect atomically. Each record
+ * is immediately applied to the builder's own view of the metadata, so that later steps of the
+ * decision see it.
+ *
+ * <p>A decision about a broker can affect thousands of partitions, which would keep the controller
+ * from serving the quorum for too long. Such a decision is therefore divided into {@linkplain
+ * #addStep steps}, and those that do not fit into this batch are left for the following ones.
  */
 public final class MetadataBatchBuilder {
   private final List<MetadataRecord> records = new ArrayList<>();
+  private final List<Step> remainingSteps = new ArrayList<>();
   private final LoadedStandbys standbys;
+  private final int maxRecords;
   private MetadataImage image;
 
+  /** Creates a builder without a limit, for metadata that is rewritten outside of the log. */
   public MetadataBatchBuilder(MetadataImage latest) {
-    this(latest, new LoadedStandbys());
+    this(latest, new LoadedStandbys(), Integer.MAX_VALUE);
   }
 
-  public MetadataBatchBuilder(MetadataImage latest, LoadedStandbys standbys) {
+  /**
+   * Creates a builder for the active controller.
+   *
+   * @param maxRecords the number of records from which the batch {@linkplain #isFull is full}
+   */
+  public MetadataBatchBuilder(MetadataImage latest, LoadedStandbys standbys, int maxRecords) {
     this.image = latest;
     this.standbys = standbys;
+    this.maxRecords = maxRecords;
   }
 
   /** Returns the metadata with all records of this batch applied. */
@@ -56,28 +69,68 @@ public final class MetadataBatchBuilder {
     return records.isEmpty();
   }
 
+  /** Returns whether work that can wait should be left for a later batch. */
+  public boolean isFull() {
+    return records.size() >= maxRecords;
+  }
+
   /**
-   * Adds a record after encoding and decoding it, so that a record that other nodes could not apply
-   * fails here, before it reaches the log.
+   * Adds a record after encoding and decoding it, so that a record that other nodes could not
+   * receive or apply fails here, before it reaches the log.
    */
   public void add(MetadataRecord record) {
-    // Partition changes skip the round trip: they contain no text that could fail to encode, and a
-    // failover waits for thousands of them.
+    // Partition changes skip the round trip: they are small, contain no text that could fail to
+    // encode, and a failover waits for thousands of them.
     MetadataRecord decoded =
         record instanceof PartitionChanged
             ? record
-            : MetadataRecordCodec.decode(MetadataRecordCodec.encode(record));
+            : MetadataRecordCodec.decode(MetadataBatchCodec.encodeWithinLimit(record));
     image = image.apply(image.nextOffset(), decoded);
     records.add(decoded);
   }
 
-  /** Returns an action that removes all records that are added from now on. */
+  /**
+   * A part of a large change, usually the part for one partition. It must read and change the
+   * metadata only through the batch that it is given.
+   */
+  @FunctionalInterface
+  public interface Step {
+    void addTo(MetadataBatchBuilder batch);
+  }
+
+  /**
+   * Runs the step now, or leaves it for a later batch if this one is full. Steps run in the order
+   * in which they were added, and the controller changes no partition for any other reason until
+   * the last one has run. However, the controller may fail in between, so the metadata must be safe
+   * after each step.
+   */
+  public void addStep(Step step) {
+    if (isFull()) {
+      remainingSteps.add(step);
+    } else {
+      step.addTo(this);
+    }
+  }
+
+  /** Returns the steps that did not fit into this batch. */
+  public List<Step> remainingSteps() {
+    return remainingSteps;
+  }
+
+  /** Returns whether all steps have run. */
+  public boolean isComplete() {
+    return remainingSteps.isEmpty();
+  }
+
+  /** Returns an action that removes all records and steps that are added from now on. */
   public Runnable savepoint() {
     MetadataImage before = image;
-    int count = records.size();
+    int recordCount = records.size();
+    int stepCount = remainingSteps.size();
     return () -> {
       image = before;
-      records.subList(count, records.size()).clear();
+      records.subList(recordCount, records.size()).clear();
+      remainingSteps.subList(stepCount, remainingSteps.size()).clear();
     };
   }
 
@@ -90,11 +143,14 @@ public final class MetadataBatchBuilder {
     Optional<PartitionState> next(PartitionLeaderElection election, PartitionState state);
   }
 
-  /** Applies an election rule once to each partition that has a replica on one of these brokers. */
-  public void reelect(Set<Integer> brokers, ElectionRule rule) {
+  /**
+   * Applies an election rule once to each partition that has a replica on one of these brokers,
+   * with one {@linkplain #addStep step} for each partition.
+   */
+  public void reelectInSteps(Set<Integer> brokers, ElectionRule rule) {
     Set<PartitionId> touched = new LinkedHashSet<>();
     brokers.forEach(broker -> touched.addAll(image.partitionsOn(broker)));
-    touched.forEach(partition -> reelect(partition, rule));
+    touched.forEach(partition -> addStep(batch -> batch.reelect(partition, rule)));
   }
 
   /** Applies an election rule to an existing partition, and adds a record if its state changes. */
@@ -105,7 +161,7 @@ public final class MetadataBatchBuilder {
 
   /**
    * Fences all these brokers first and elects new leaders afterwards, so that none of them is
-   * elected in the batch that fences it.
+   * elected by the change that fences it.
    *
    * @param hasExpired whether a broker is fenced because its session has timed out
    */
@@ -113,7 +169,8 @@ public final class MetadataBatchBuilder {
     for (int id : brokers) {
       add(new BrokerFenced(id, image.requireBroker(id).epoch(), hasExpired.test(id)));
     }
-    reelect(brokers, (election, state) -> election.removeFromIsr(state, brokers, Loss.NOTHING));
+    reelectInSteps(
+        brokers, (election, state) -> election.removeFromIsr(state, brokers, Loss.NOTHING));
   }
 
   /**

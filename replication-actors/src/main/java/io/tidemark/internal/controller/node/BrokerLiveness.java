@@ -6,9 +6,11 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.clock.ClockMedianTracker;
 import io.tidemark.internal.controller.decision.LoadedStandbys;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
-import io.tidemark.internal.controller.decision.PartitionLeaderElection;
+import io.tidemark.internal.controller.decision.MetadataBatchBuilder.Step;
+import io.tidemark.internal.controller.decision.PartitionLeaderElection.Loss;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.BrokerDied;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
@@ -24,8 +26,11 @@ import io.tidemark.internal.protocol.metadata.MetadataRecord.BrokerUnfenced;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.LeaseRevoked;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.NoOperation;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.SessionExpired;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Decides on the active controller which brokers count as alive (KIP-631, KIP-841). A broker whose
@@ -68,9 +73,16 @@ public final class BrokerLiveness {
    * Handles a broker's heartbeat, which renews its session unless the broker has stopped reading
    * the metadata log. It also begins a controlled shutdown on request, or unfences a broker that
    * has caught up.
+   *
+   * @param isChangeUnfinished whether a large change is under way. The broker's status then stays
+   *     as it is until a later heartbeat
    */
   public ControllerResponse handleHeartbeat(
-      Heartbeat request, MetadataBatchBuilder changes, long highWatermark, long nowNanos) {
+      Heartbeat request,
+      MetadataBatchBuilder changes,
+      boolean isChangeUnfinished,
+      long highWatermark,
+      long nowNanos) {
     int id = request.brokerId();
     RegisteredBroker broker = changes.image().brokers().get(id);
     if (broker == null) {
@@ -93,20 +105,65 @@ public final class BrokerLiveness {
       sessions.recordHeartbeat(id, nowNanos);
     }
     standbys.recordReport(id, request.loaded());
-    if (request.wantShutdown() && !broker.shuttingDown()) {
-      changes.add(new BrokerShuttingDown(id, broker.epoch()));
-      changes.reelect(
-          Set.of(id), (election, state) -> election.handleControlledShutdown(state, id));
-      sessions.recordStatusChange(id, changes.image().nextOffset());
-    } else if (!isStale && mayUnfence(broker, request)) {
-      changes.add(new BrokerUnfenced(id, broker.epoch()));
-      changes.reelect(Set.of(id), PartitionLeaderElection::elect);
-      sessions.recordStatusChange(id, changes.image().nextOffset());
+    if (!isChangeUnfinished) {
+      updateStatus(broker, request, isStale, changes);
     }
     RegisteredBroker updated = changes.image().requireBroker(id);
     MedianTime time =
         clocks.recordReading(id, request.clock(), changes.image().brokers().size(), nowNanos);
-    return new HeartbeatAnswered(ErrorCode.NONE, updated.fenced(), updated.shuttingDown(), time);
+    boolean mayShutDown = updated.shuttingDown() && !isChangeUnfinished && changes.isComplete();
+    return new HeartbeatAnswered(ErrorCode.NONE, updated.fenced(), mayShutDown, time);
+  }
+
+  /**
+   * Begins a broker's controlled shutdown, or unfences it. Unfencing changes no partition, because
+   * a fenced broker is in no ISR.
+   */
+  private void updateStatus(
+      RegisteredBroker broker, Heartbeat request, boolean isStale, MetadataBatchBuilder changes) {
+    int id = broker.id();
+    if (request.wantShutdown() && !broker.shuttingDown()) {
+      changes.add(new BrokerShuttingDown(id, broker.epoch()));
+      changes.reelectInSteps(
+          Set.of(id), (election, state) -> election.handleControlledShutdown(state, id));
+      sessions.recordStatusChange(id, changes.image().nextOffset());
+    } else if (!isStale && mayUnfence(broker, request)) {
+      changes.add(new BrokerUnfenced(id, broker.epoch()));
+      sessions.recordStatusChange(id, changes.image().nextOffset());
+    }
+  }
+
+  /**
+   * Returns the steps that complete a fencing or a controlled shutdown which the previous
+   * controller has begun. The metadata shows them, because such a broker is still in some ISRs.
+   */
+  public static List<Step> findInterruptedSteps(MetadataImage image) {
+    List<Step> steps = new ArrayList<>();
+    image
+        .partitions()
+        .forEach(
+            (partition, state) -> {
+              if (!state.isr().stream()
+                  .map(image::requireBroker)
+                  .allMatch(RegisteredBroker::isEligible)) {
+                steps.add(batch -> removeUnavailableReplicas(partition, batch));
+              }
+            });
+    return steps;
+  }
+
+  private static void removeUnavailableReplicas(PartitionId partition, MetadataBatchBuilder batch) {
+    MetadataImage image = batch.image();
+    List<Integer> isr = image.requirePartition(partition).isr();
+    Set<Integer> fenced =
+        isr.stream().filter(id -> image.requireBroker(id).fenced()).collect(Collectors.toSet());
+    batch.reelect(
+        partition, (election, state) -> election.removeFromIsr(state, fenced, Loss.NOTHING));
+    for (int id : isr) {
+      if (image.requireBroker(id).shuttingDown()) {
+        batch.reelect(partition, (election, state) -> election.handleControlledShutdown(state, id));
+      }
+    }
   }
 
   /**

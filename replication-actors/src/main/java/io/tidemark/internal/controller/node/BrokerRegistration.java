@@ -20,6 +20,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.UUID;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Registers and unregisters brokers on the active controller (KIP-631). Each start of a broker's
@@ -28,8 +29,9 @@ import java.util.regex.Pattern;
  *
  * <p>A restarted broker may have lost records, so it never continues to lead in an old leader
  * epoch. If it may have lost acknowledged records, it also stops being an eligible leader replica,
- * that is, one that may be elected although it has left the ISR (KIP-966). These changes are in the
- * same atomic batch as the registration.
+ * that is, one that may be elected although it has left the ISR (KIP-966). The registration is
+ * written only after all of these changes. If the controller fails before that, the broker is still
+ * fenced, and its next attempt completes them.
  */
 public final class BrokerRegistration {
   public static final int MAX_BROKERS = 1_000;
@@ -54,6 +56,35 @@ public final class BrokerRegistration {
    * epoch.
    */
   public ControllerResponse register(
+      RegisterBroker request, MetadataBatchBuilder changes, long nowNanos) {
+    int id = request.brokerId();
+    ControllerResponse response = prepareRegistration(request, changes, nowNanos);
+    if (response != null) {
+      return response;
+    }
+    sessions.recordHeartbeat(id, nowNanos);
+    changes.addStep(batch -> addRegistration(request, batch));
+    if (!changes.isComplete()) {
+      // The broker epoch is the offset of a record that is not written yet. A retry finds it.
+      return reject(ErrorCode.BROKER_NOT_AVAILABLE, "broker %s is being registered; ask again", id);
+    }
+    return new BrokerRegistered(ErrorCode.NONE, changes.image().requireBroker(id).epoch());
+  }
+
+  /**
+   * Handles a part of a broker's lost logs like a registration, but leaves the broker unregistered.
+   */
+  public ControllerResponse recordLostLogs(
+      RegisterBroker request, MetadataBatchBuilder changes, long nowNanos) {
+    ControllerResponse response = prepareRegistration(request, changes, nowNanos);
+    return response != null ? response : new ControllerResponse.Done(ErrorCode.NONE);
+  }
+
+  /**
+   * Checks a registration, and fences the broker's previous process. Returns the response to a
+   * retry or an invalid request, and otherwise null.
+   */
+  private @Nullable ControllerResponse prepareRegistration(
       RegisterBroker request, MetadataBatchBuilder changes, long nowNanos) {
     if (isMalformed(request)) {
       return reject(ErrorCode.INVALID_REQUEST, "incomplete broker registration: %s", request);
@@ -128,7 +159,12 @@ public final class BrokerRegistration {
       }
       fencePreviousProcess(existing, request, changes);
     }
-    long epoch = changes.image().nextOffset();
+    return null;
+  }
+
+  /** Adds the registration, whose offset becomes the broker epoch. */
+  private void addRegistration(RegisterBroker request, MetadataBatchBuilder changes) {
+    int id = request.brokerId();
     changes.add(
         new MetadataRecord.BrokerRegistered(
             id,
@@ -147,9 +183,7 @@ public final class BrokerRegistration {
         id,
         node -> node.with(modeOf(request, node.mode())).withServices(!request.withoutServices()));
     StartupRestoreChanges.recordRestoreOrder(id, request.restore(), changes);
-    sessions.recordHeartbeat(id, nowNanos);
     sessions.recordStatusChange(id, changes.image().nextOffset());
-    return new BrokerRegistered(ErrorCode.NONE, epoch);
   }
 
   /**
@@ -163,11 +197,12 @@ public final class BrokerRegistration {
   }
 
   /** Fences a restarted broker's previous process, and records what its replicas may have lost. */
-  private static void fencePreviousProcess(
+  private void fencePreviousProcess(
       RegisteredBroker previous, RegisterBroker request, MetadataBatchBuilder changes) {
     int id = previous.id();
     if (!previous.fenced()) {
       changes.add(new MetadataRecord.BrokerFenced(id, previous.epoch(), /* expired= */ false));
+      sessions.recordStatusChange(id, changes.image().nextOffset());
     }
     boolean hasOtherDirectory = !previous.directoryId().equals(request.directoryId());
     Set<PartitionId> missingLogs = new HashSet<>(request.lost());
@@ -175,11 +210,14 @@ public final class BrokerRegistration {
     for (PartitionId partition : changes.image().partitionsOn(id)) {
       boolean hasLostLog = hasOtherDirectory || missingLogs.contains(partition);
       Loss loss = hasLostLog ? Loss.WHOLE_LOG : lossOfRestart;
-      changes.reelect(
-          partition, (election, state) -> election.handleBrokerRestart(state, id, loss));
-      if (hasLostLog) {
-        ForcedQuorumRecovery.handleLostLog(id, partition, changes);
-      }
+      changes.addStep(
+          batch -> {
+            batch.reelect(
+                partition, (election, state) -> election.handleBrokerRestart(state, id, loss));
+            if (hasLostLog) {
+              ForcedQuorumRecovery.handleLostLog(id, partition, batch);
+            }
+          });
     }
   }
 

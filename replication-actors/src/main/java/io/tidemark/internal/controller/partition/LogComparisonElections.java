@@ -144,6 +144,10 @@ public final class LogComparisonElections {
     }
     lastExaminedImage = changes.image();
     for (PartitionId partition : List.copyOf(undecided)) {
+      if (changes.isFull()) {
+        // The next tick continues with the other partitions.
+        break;
+      }
       tryToElect(partition, changes, nowNanos, effects);
     }
     // The most overdue polls go first, so that unresponsive replicas cannot hold up the others.

@@ -73,6 +73,7 @@ public final class OfflineReplicas {
   /**
    * Takes a degraded broker's leader replicas offline where another in-sync replica can take over.
    * The controller decides this, because several brokers of one partition may ask at the same time.
+   * If the controller fails before the last partition, the broker asks its successor for the rest.
    */
   public static ControllerResponse handleStepAside(
       StepAside request, MetadataBatchBuilder changes) {
@@ -80,9 +81,12 @@ public final class OfflineReplicas {
       return rejectStaleBrokerEpoch(request.brokerId(), request.brokerEpoch());
     }
     for (PartitionId partition : changes.image().partitionsOn(request.brokerId())) {
-      if (wouldMoveLeadership(request, partition, changes.image())) {
-        takeOffline(partition, request.brokerId(), changes);
-      }
+      changes.addStep(
+          batch -> {
+            if (wouldMoveLeadership(request, partition, batch.image())) {
+              takeOffline(partition, request.brokerId(), batch);
+            }
+          });
     }
     return new Done(ErrorCode.NONE);
   }

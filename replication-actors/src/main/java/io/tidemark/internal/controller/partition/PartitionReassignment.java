@@ -5,6 +5,7 @@ import static io.tidemark.internal.controller.decision.ControllerRejections.reje
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.controller.decision.ReplicaAssignment;
+import io.tidemark.internal.controller.topic.NewPartitions;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
@@ -64,6 +65,9 @@ public final class PartitionReassignment {
           request.partition(),
           target,
           registeredBrokers);
+    }
+    if (target.size() > NewPartitions.MAX_REPLICATION_FACTOR) {
+      return NewPartitions.rejectReplicationFactor(request.topic(), target.size());
     }
     for (int id : target) {
       NodeState.Mode mode = changes.image().nodes().stateOf(id).mode();

@@ -57,7 +57,10 @@ public final class ReplicaRemovals {
     }
   }
 
-  /** Carries out the removals that the remaining replicas' brokers have confirmed. */
+  /**
+   * Carries out the removals that the remaining replicas' brokers have confirmed, as far as they
+   * fit into the batch.
+   */
   public void advance(MetadataBatchBuilder changes) {
     // A broker that this batch fences makes earlier confirmations for its partitions worthless.
     changes.records().forEach(this::handleRecord);
@@ -67,7 +70,7 @@ public final class ReplicaRemovals {
       if (state == null || state.removing().isEmpty()) {
         pending.remove(partition);
         offsetsToConfirm.remove(partition);
-      } else {
+      } else if (!changes.isFull()) {
         removeIfConfirmed(partition, state, endOffset, changes);
       }
     }

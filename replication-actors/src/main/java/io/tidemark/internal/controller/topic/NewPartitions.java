@@ -38,9 +38,12 @@ public record NewPartitions(
   public static final int MAX_PARTITIONS = 1_000;
   static final int ANY_BROKER = -1;
 
+  /** The limit on a partition's replicas, with which a topic's description fits into a message. */
+  public static final int MAX_REPLICATION_FACTOR = 10;
+
   /**
-   * The cluster-wide limit on partitions. It bounds the single metadata batch that changes all
-   * partitions of a failed broker.
+   * The cluster-wide limit on partitions. It bounds the nodes' memory, and the time that a failover
+   * takes.
    */
   public static final int MAX_PARTITIONS_PER_CLUSTER = 10_000;
 
@@ -103,6 +106,9 @@ public record NewPartitions(
           "topic '%s': no running node that can store it has the dependency tidemark-services. Add it to their application",
           topic);
     }
+    if (replicationFactor > MAX_REPLICATION_FACTOR) {
+      return rejectReplicationFactor(topic, replicationFactor);
+    }
     if (replicationFactor < 1 || replicationFactor > brokers.size()) {
       return reject(
           ErrorCode.INVALID_REPLICATION_FACTOR,
@@ -134,6 +140,16 @@ public record NewPartitions(
       }
     }
     return null;
+  }
+
+  /** Rejects a number of replicas above {@link #MAX_REPLICATION_FACTOR}. */
+  public static Failed rejectReplicationFactor(String topic, int replicationFactor) {
+    return reject(
+        ErrorCode.INVALID_REPLICATION_FACTOR,
+        "topic '%s' cannot have replication factor %s; allowed: at most %s",
+        topic,
+        replicationFactor,
+        MAX_REPLICATION_FACTOR);
   }
 
   /**

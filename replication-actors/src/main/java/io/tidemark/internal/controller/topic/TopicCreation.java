@@ -21,8 +21,8 @@ import java.util.function.Function;
 
 /**
  * Validates a request to create a topic on the active controller, and writes the topic and all of
- * its partitions to the metadata log in one atomic batch. The requester chooses the topic's ID,
- * which lets the controller tell a retry from a conflict with an existing topic.
+ * its partitions to the metadata log atomically. The requester chooses the topic's ID, which lets
+ * the controller tell a retry from a conflict with an existing topic.
  */
 public final class TopicCreation {
 
@@ -184,6 +184,9 @@ public final class TopicCreation {
     Failed rejection = partitions.checkReplicas(changes.image());
     if (rejection != null) {
       return rejection;
+    }
+    if (request.wantedReplicas() > NewPartitions.MAX_REPLICATION_FACTOR) {
+      return NewPartitions.rejectReplicationFactor(request.name(), request.wantedReplicas());
     }
     if (request.configs() == null) {
       return reject(

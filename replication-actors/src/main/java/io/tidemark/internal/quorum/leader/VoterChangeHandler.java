@@ -92,6 +92,12 @@ final class VoterChangeHandler {
           "broker %s is already a voter with another directory; remove that voter first"
               .formatted(newVoter.id()));
     }
+    if (voters.list().size() >= VoterSet.MAX_VOTERS) {
+      return new Rejection(
+          ErrorCode.INVALID_REQUEST,
+          "broker %s cannot become a voter, because the quorum already has the maximum of %s"
+              .formatted(newVoter.id(), VoterSet.MAX_VOTERS));
+    }
     FollowerProgress progress = core.followers().get(newVoter.id());
     boolean caughtUp =
         progress != null

@@ -22,7 +22,8 @@ import io.tidemark.internal.replication.ReplicaSettings;
  * @param retryBackoffMs pause after a failed fetch, in ms
  * @param helloIntervalMs interval between the Hello requests with which a node asks the others for
  *     the current voters and leader, in ms
- * @param fetchMaxBytes maximum size of a fetch, in bytes
+ * @param fetchMaxBytes maximum size of a fetch, in bytes. A response must fit into the smallest
+ *     frame that any node may have, because the leader's frames can be smaller than the follower's
  * @param snapshotIntervalBytes how many bytes the metadata log grows between two snapshots
  * @param singleNodeBootstrapDelayMs how long a node with an empty directory that is the only
  *     configured voter waits to be contacted by an existing cluster before it forms a new one, in
@@ -49,7 +50,7 @@ public record QuorumSettings(
           /* fetchMaxWaitMs= */ 250,
           /* retryBackoffMs= */ 50,
           /* helloIntervalMs= */ 200,
-          /* fetchMaxBytes= */ 1 << 20,
+          /* fetchMaxBytes= */ 128 << 10,
           /* snapshotIntervalBytes= */ 4 << 20,
           /* singleNodeBootstrapDelayMs= */ 2_000);
 

@@ -13,6 +13,9 @@ import org.jspecify.annotations.Nullable;
 public record VoterSet(List<Voter> list) {
   public static final VoterSet UNKNOWN = new VoterSet(List.of());
 
+  /** The limit on voters, whose addresses must fit into the header of a snapshot's messages. */
+  public static final int MAX_VOTERS = 9;
+
   public boolean contains(int id, @Nullable UUID directoryId) {
     return list.stream()
         .anyMatch(voter -> voter.id() == id && voter.directoryId().equals(directoryId));

@@ -177,6 +177,7 @@ class FeatureLevelChangesTest {
             new ControllerSettings(
                 usual.sessionTimeout(),
                 /* maxPendingReplies= */ 10,
+                usual.maxBatchRecords(),
                 usual.leaderBalanceInterval(),
                 Map.of(),
                 usual.healing(),

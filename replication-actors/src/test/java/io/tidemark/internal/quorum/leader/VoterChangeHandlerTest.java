@@ -26,6 +26,7 @@ import io.tidemark.internal.quorum.model.QuorumEffect.VotersAppended;
 import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.quorum.model.VoterChange;
+import io.tidemark.internal.quorum.model.VoterSet;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.replication.ReplicaEffect;
 import java.util.ArrayList;
@@ -116,6 +117,22 @@ class VoterChangeHandlerTest {
 
     assertEquals(List.of(1, 2, 3, 4), voters(leader));
     assertEquals(3, leader.disk.state().voters().size());
+  }
+
+  @Test
+  void a_quorum_with_the_maximum_number_of_voters_accepts_no_further_one() {
+    LoneMember leader = leading();
+    for (int id = 4; id <= VoterSet.MAX_VOTERS; id++) {
+      acknowledges(leader, id, directory(id), leader.core.highWatermark());
+      add(leader, new Voter(id, directory(id), "host" + id + ":1"));
+      for (int voter = 2; voter <= id; voter++) {
+        acknowledges(leader, voter, directory(voter), leader.core.log().endOffset());
+      }
+    }
+
+    assertEquals(VoterSet.MAX_VOTERS, voters(leader).size());
+    assertEquals(
+        ErrorCode.INVALID_REQUEST, errorOf(add(leader, new Voter(10, directory(10), "host10:1"))));
   }
 
   @Test

@@ -33,6 +33,7 @@ final class ExpectedCoverage {
     "controller-REQUEST_TIMED_OUT controller-STALE_BROKER_EPOCH",
     "controller-TOPIC_ALREADY_EXISTS controller-UNKNOWN_TOPIC_ID",
     "crashed-after-ack crashed-after-commit crashed-after-vote proposal-late hanging-move-abandoned",
+    "crashed-during-large-change fencing-unfinished transaction-unfinished",
     "delete-records-FENCED_LEADER_EPOCH delete-records-NONE",
     "delete-records-NOT_LEADER_OR_FOLLOWER delete-records-OFFSET_OUT_OF_RANGE",
     "delete-records-UNKNOWN_LEADER_EPOCH delete-records-UNKNOWN_TOPIC_ID",

@@ -45,9 +45,15 @@ public enum ClusterInvariant {
 
   /**
    * The ISR and the ELR are disjoint subsets of the replicas, and the ISR has the leader and no
-   * fenced broker.
+   * offline replica.
    */
   ISR_IS_WELL_FORMED,
+
+  /**
+   * Once a broker is fenced, it leaves all ISRs before any other decision about partitions or
+   * brokers takes effect, even if the controller changes in between.
+   */
+  LARGE_CHANGES_ARE_COMPLETED,
 
   /**
    * A replica that may have lost records is in neither the ISR nor the ELR until it has caught up.

@@ -22,6 +22,7 @@ public final class FaultPlan {
           Kind.CRASH_AFTER_VOTE,
           Kind.CRASH_AFTER_VOTE,
           Kind.CRASH_AFTER_COMMIT,
+          Kind.CRASH_DURING_LARGE_CHANGE,
           Kind.LOSE_POWER,
           Kind.LOSE_POWER,
           Kind.LOSE_POWER_EVERYWHERE,

@@ -16,6 +16,7 @@ public record PlannedFault(int index, long step, Kind kind, long salt) {
     CRASH_AFTER_ACK,
     CRASH_AFTER_VOTE,
     CRASH_AFTER_COMMIT,
+    CRASH_DURING_LARGE_CHANGE,
     LOSE_POWER,
     LOSE_POWER_EVERYWHERE,
     LOSE_CONFIRMED_WRITES,

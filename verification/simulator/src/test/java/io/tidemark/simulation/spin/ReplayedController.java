@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.ControllerEffect;
 import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
-import io.tidemark.internal.controller.decision.PartitionLeaderElection;
 import io.tidemark.internal.controller.node.BrokerRegistration;
 import io.tidemark.internal.controller.node.BrokerSessions;
 import io.tidemark.internal.controller.partition.IsrAlteration;
@@ -130,7 +129,6 @@ final class ReplayedController {
 
   void unfence(int broker) {
     metadata.add(new MetadataRecord.BrokerUnfenced(broker, brokerEpoch(broker)));
-    metadata.reelect(Set.of(broker), PartitionLeaderElection::elect);
   }
 
   void handleProposal(AlterPartition proposal) {

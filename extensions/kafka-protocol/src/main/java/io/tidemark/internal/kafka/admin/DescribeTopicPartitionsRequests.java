@@ -99,7 +99,7 @@ public final class DescribeTopicPartitionsRequests {
     PartitionState state = image.requirePartition(id);
     return new DescribeTopicPartitionsResponsePartition()
         .setPartitionIndex(id.partition())
-        .setLeaderId(state.leader())
+        .setLeaderId(MetadataRequests.availableLeader(state, image))
         .setLeaderEpoch(state.leaderEpoch())
         .setReplicaNodes(state.replicas())
         .setIsrNodes(state.isr())

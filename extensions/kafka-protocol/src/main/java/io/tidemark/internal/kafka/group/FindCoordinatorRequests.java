@@ -116,7 +116,7 @@ public final class FindCoordinatorRequests {
     int partition = partitionOf.applyAsInt(topic.partitions());
     PartitionState state = image.requirePartition(new PartitionId(topic.id(), partition));
     RegisteredBroker leader = image.brokers().get(state.leader());
-    if (leader == null || leader.kafkaAddress().isEmpty()) {
+    if (leader == null || leader.fenced() || leader.kafkaAddress().isEmpty()) {
       return errorResult(Errors.COORDINATOR_NOT_AVAILABLE, "there is no coordinator at the moment");
     }
     return new Coordinator()

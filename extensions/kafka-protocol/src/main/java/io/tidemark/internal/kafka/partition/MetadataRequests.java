@@ -135,19 +135,28 @@ public final class MetadataRequests {
             .setIsInternal(TopicName.isInternal(topic.name()));
     for (int i = 0; i < topic.partitions(); i++) {
       PartitionState state = image.requirePartition(new PartitionId(topic.id(), i));
+      int leader = availableLeader(state, image);
       described
           .partitions()
           .add(
               new MetadataResponsePartition()
-                  .setErrorCode(leaderErrorOf(image.brokers().get(state.leader())).code())
+                  .setErrorCode(leaderErrorOf(image.brokers().get(leader)).code())
                   .setPartitionIndex(i)
-                  .setLeaderId(state.leader())
+                  .setLeaderId(leader)
                   .setLeaderEpoch(state.leaderEpoch())
                   .setReplicaNodes(state.replicas())
                   .setIsrNodes(state.isr())
                   .setOfflineReplicas(offlineReplicas(state, image)));
     }
     return described;
+  }
+
+  /**
+   * Returns the partition's leader, or −1 if it is fenced. A fenced broker loses its leaderships
+   * over several batches of the metadata log, but is at once missing from the list of brokers.
+   */
+  public static int availableLeader(PartitionState state, MetadataImage image) {
+    return isFenced(state.leader(), image) ? PartitionState.NO_LEADER : state.leader();
   }
 
   /**

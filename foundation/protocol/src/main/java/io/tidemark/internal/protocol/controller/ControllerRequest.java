@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 @JsonTypeInfo(use = JsonTypeInfo.Id.NAME)
 @JsonSubTypes({
   @JsonSubTypes.Type(value = ControllerRequest.RegisterBroker.class, name = "register-broker"),
+  @JsonSubTypes.Type(value = ControllerRequest.ReportLostLogs.class, name = "report-lost-logs"),
   @JsonSubTypes.Type(value = ControllerRequest.UnregisterBroker.class, name = "unregister-broker"),
   @JsonSubTypes.Type(value = ControllerRequest.Heartbeat.class, name = "heartbeat"),
   @JsonSubTypes.Type(value = ControllerRequest.BrokerDied.class, name = "broker-died"),
@@ -123,7 +124,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param maxMessageBytes maximum message size of its transport
    * @param clean whether all acknowledged writes are certainly still there since the last run
    * @param lost partitions whose replicas' logs have disappeared from the directory since the last
-   *     run
+   *     run. A message lists at most {@link #MAX_LOST}; see {@link ReportLostLogs}
    * @param kafkaAddress {@code host:port} for Kafka's clients, empty when it takes none
    * @param clientPort the port for Tidemark's clients, on the host of its address; 0 for none
    * @param withoutStorage whether its directory ends with its process
@@ -155,6 +156,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       RestoreOrder restore,
       @OptionalField @JsonInclude(Include.NON_DEFAULT) boolean withoutServices)
       implements ControllerRequest {
+    /** Keeps the request within the smallest frame size that a node may have. */
+    public static final int MAX_LOST = 2_000;
 
     public BuildVersion buildVersion() {
       return new BuildVersion(version, minLevel, maxLevel);
@@ -164,6 +167,15 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
      * Returns a copy that reports the broker as having applied the metadata log up to this offset.
      */
     public RegisterBroker withMetadataOffset(long offset) {
+      return copy(lost, offset);
+    }
+
+    /** Returns a copy that lists only the lost logs from one index up to another. */
+    public RegisterBroker withLostLogs(int fromIndex, int toIndex) {
+      return copy(List.copyOf(lost.subList(fromIndex, toIndex)), metadataOffset);
+    }
+
+    private RegisterBroker copy(List<PartitionId> lostLogs, long offset) {
       return new RegisterBroker(
           brokerId,
           incarnation,
@@ -174,7 +186,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           rack,
           maxMessageBytes,
           clean,
-          lost,
+          lostLogs,
           kafkaAddress,
           clientPort,
           withoutStorage,
@@ -186,6 +198,12 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           withoutServices);
     }
   }
+
+  /**
+   * Reports a part of the lost logs of a broker that has too many for one {@link RegisterBroker}.
+   * The broker registers with the last part, after the controller has confirmed all others.
+   */
+  record ReportLostLogs(RegisterBroker registration) implements ControllerRequest {}
 
   /**
    * Keeps a broker's session alive, and reports the broker's state to the controller.
