@@ -64,7 +64,12 @@ class ShardsFollowLeaders {
 
   @BeforeAll
   void start() throws Exception {
-    cluster = new ConductedCluster(Map.of());
+    // PartitionSharding demands a downing provider, and the core selects none.
+    cluster =
+        new ConductedCluster(
+            Map.of(
+                "akka.cluster.downing-provider-class",
+                "akka.cluster.sbr.SplitBrainResolverProvider"));
     addresses.addAll(cluster.addresses());
     if (Integer.getInteger("multinode.index") != 0) {
       ShardedNode.startActors(cluster.system());
