@@ -291,8 +291,10 @@ public final class SlowFollowerDetector {
    * latency, within the configured bounds.
    */
   private long limitNanos(int latencyFactor) {
-    long scaled =
-        PauseAwareTimer.timeoutNanosAfter(latencyFactor * usualLatencyNanos, lastLatencyNanos);
+    // A new leader has only one write to go by. When thousands of partitions take their first
+    // writes together, all replicas are slow, and a fixed limit would remove healthy ones.
+    long usualNanos = usualLatencyNanos == 0 ? lastLatencyNanos : usualLatencyNanos;
+    long scaled = PauseAwareTimer.timeoutNanosAfter(latencyFactor * usualNanos, lastLatencyNanos);
     return Math.max(minLimitNanos, Math.min(scaled, maxLimitNanos));
   }
 

@@ -82,6 +82,21 @@ class SlowFollowerDetectorTest {
   }
 
   @Test
+  void the_limit_for_the_first_write_grows_with_the_time_that_the_majority_needed() {
+    long majorityMs = LIMIT_MS / 2;
+    leadWith(B, C);
+    fixture.append(1);
+    check();
+    pollFor(majorityMs);
+    fixture.fetch(B, fixture.endOffset());
+    check();
+
+    assertFalse(pollFor(8 * majorityMs - 1));
+    assertFalse(detector.isBarredFromIsr(C));
+    assertTrue(pollFor(1));
+  }
+
+  @Test
   void probation_ends_at_its_deadline_without_another_write() {
     leadWith(B, C);
     putCOnProbation();
