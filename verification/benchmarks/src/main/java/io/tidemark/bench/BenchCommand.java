@@ -3,6 +3,7 @@ package io.tidemark.bench;
 import io.tidemark.bench.budget.BudgetCommand;
 import io.tidemark.bench.limits.LimitsCommand;
 import io.tidemark.bench.machines.MachinesBenchCommand;
+import io.tidemark.bench.overload.OverloadCommand;
 import io.tidemark.bench.recovery.CatchUpCommand;
 import io.tidemark.bench.recovery.EntityFailoverCommand;
 import io.tidemark.bench.recovery.FailoverCommand;
@@ -14,6 +15,7 @@ import io.tidemark.bench.topics.IdleClusterCommand;
 import io.tidemark.bench.topics.LatencyCommand;
 import io.tidemark.bench.topics.PartitionScaleCommand;
 import io.tidemark.bench.topics.ReadBacklogCommand;
+import io.tidemark.bench.topics.RemotingCommand;
 import io.tidemark.bench.topics.ThroughputCommand;
 import io.tidemark.bench.topics.TransactionsCommand;
 import io.tidemark.internal.cli.Subcommand;
@@ -46,6 +48,7 @@ import picocli.CommandLine.Command;
       TransactionsCommand.class,
       FailoverCommand.class,
       MachinesBenchCommand.class,
+      OverloadCommand.class,
       LimitsCommand.class,
       EntityFailoverCommand.class,
       CatchUpCommand.class,
@@ -54,6 +57,7 @@ import picocli.CommandLine.Command;
       FeatureCostCommand.class,
       IdleClusterCommand.class,
       StartCommand.class,
+      RemotingCommand.class,
       BudgetCommand.class,
       PartitionScaleCommand.class
     })

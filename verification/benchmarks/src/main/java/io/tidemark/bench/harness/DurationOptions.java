@@ -11,14 +11,24 @@ public final class DurationOptions {
       names = "--seconds",
       paramLabel = "S",
       description = "Duration of the measurement (default: ${DEFAULT-VALUE}).")
-  private int seconds = 20;
+  private int seconds;
 
   @Option(
       names = "--warmup",
       paramLabel = "S",
       description =
           "Duration of the JIT warm-up before the measurement (default:" + " ${DEFAULT-VALUE}).")
-  private int warmup = 15;
+  private int warmup;
+
+  DurationOptions() {
+    this(15, 20);
+  }
+
+  /** With other defaults. */
+  public DurationOptions(int warmup, int seconds) {
+    this.warmup = warmup;
+    this.seconds = seconds;
+  }
 
   /** Validates the options. Call this before using them. */
   public void check(ClusterOptions cluster) {

@@ -133,7 +133,7 @@ public final class EntityFailoverCommand implements Callable<Integer> {
     };
   }
 
-  private static List<String> settings(String means) {
+  public static List<String> settings(String means) {
     List<String> all = new ArrayList<>();
     // The nodes are seconds old: their optimizing compilers would take the cores during the fault.
     all.add("-XX:TieredStopAtLevel=1");
