@@ -23,6 +23,8 @@ class SlowFollowerScenariosTest {
   private void lead(int minInsync) {
     scenario.minInsync(minInsync).elect(A, /* leaderEpoch= */ 1, A, B, C);
     scenario.settle();
+    // Followers have more time for a partition's first records.
+    write();
   }
 
   private long write() {

@@ -190,7 +190,14 @@ public final class SlowFollowerDetector {
             majorityEnd > leader.highWatermark()
                 && (isr.isInMaximalIsr(replica)
                     || isr.isAboutToJoin(replica, progress, endOffset, step.now()));
-        changed |= updateLateness(replica, progress, delaysCommit, majorityEnd, step.now());
+        changed |=
+            updateLateness(
+                replica,
+                progress,
+                delaysCommit,
+                leader.highWatermark() == 0,
+                majorityEnd,
+                step.now());
       }
     }
     if (mayRemove(isr.size() - countPunctualMembers())) {
@@ -291,10 +298,8 @@ public final class SlowFollowerDetector {
    * latency, within the configured bounds.
    */
   private long limitNanos(int latencyFactor) {
-    // A new leader has only one write to go by. When thousands of partitions take their first
-    // writes together, all replicas are slow, and a fixed limit would remove healthy ones.
-    long usualNanos = usualLatencyNanos == 0 ? lastLatencyNanos : usualLatencyNanos;
-    long scaled = PauseAwareTimer.timeoutNanosAfter(latencyFactor * usualNanos, lastLatencyNanos);
+    long scaled =
+        PauseAwareTimer.timeoutNanosAfter(latencyFactor * usualLatencyNanos, lastLatencyNanos);
     return Math.max(minLimitNanos, Math.min(scaled, maxLimitNanos));
   }
 
@@ -303,10 +308,16 @@ public final class SlowFollowerDetector {
    * probation.
    *
    * @param delaysCommit whether the high watermark waits for this follower now
+   * @param isFirstWrite whether the partition has no committed records yet
    * @return whether the follower has become late, or has ceased to be late or on probation
    */
   private boolean updateLateness(
-      int replica, FollowerProgress progress, boolean delaysCommit, long majorityEnd, long now) {
+      int replica,
+      FollowerProgress progress,
+      boolean delaysCommit,
+      boolean isFirstWrite,
+      long majorityEnd,
+      long now) {
     Follower follower = followers.get(replica);
     if (follower == null || follower.brokerEpoch != progress.brokerEpoch()) {
       follower = new Follower(progress.brokerEpoch());
@@ -336,7 +347,9 @@ public final class SlowFollowerDetector {
     }
     if (follower.targetOffset != NO_OFFSET
         && !follower.late
-        && follower.timer.hasExpired(allowedWaitNanos(follower, progress), now)) {
+        && follower.timer.hasExpired(
+            isFirstWrite ? allowedWaitForFirstWriteNanos() : allowedWaitNanos(follower, progress),
+            now)) {
       follower.late = true;
       beginProbation(follower, now);
     }
@@ -368,6 +381,16 @@ public final class SlowFollowerDetector {
     follower.delayNanos = keepsUp ? 0 : follower.delayNanos + waitedNanos;
     follower.endOffset = endOffset;
     follower.timer.start(now);
+  }
+
+  /**
+   * Returns how long a follower may delay a partition's first records. They make each replica
+   * create its first file, and when many partitions begin together, every node has seconds of such
+   * work queued, each in its own order.
+   */
+  private long allowedWaitForFirstWriteNanos() {
+    return fetchWaitNanos
+        + Math.max(Math.max(minLimitNanos, maxLimitNanos), SILENCE_FACTOR * lastLatencyNanos);
   }
 
   /**

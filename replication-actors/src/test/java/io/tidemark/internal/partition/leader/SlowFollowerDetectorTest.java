@@ -26,6 +26,15 @@ class SlowFollowerDetectorTest {
   private SlowFollowerDetector detector;
 
   private void leadWith(Integer... followers) {
+    leadEmptyLogWith(followers);
+    fixture.append(1);
+    for (int follower : followers) {
+      fixture.fetch(follower, 1);
+    }
+    check();
+  }
+
+  private void leadEmptyLogWith(Integer... followers) {
     fixture = new LeaderFixture(followers);
     detector = new SlowFollowerDetector(fixture.isr, ReplicaSettings.DEFAULT);
     for (int follower : followers) {
@@ -82,9 +91,18 @@ class SlowFollowerDetectorTest {
   }
 
   @Test
-  void the_limit_for_the_first_write_grows_with_the_time_that_the_majority_needed() {
-    long majorityMs = LIMIT_MS / 2;
-    leadWith(B, C);
+  void a_follower_has_the_maximum_flush_time_for_the_first_records_of_a_partition() {
+    leadEmptyLogWith(B, C);
+    replicateToB(1);
+
+    assertFalse(pollFor(ReplicaSettings.DEFAULT.flushTimeMaxMs() - 1));
+    assertTrue(pollFor(1));
+  }
+
+  @Test
+  void a_follower_has_eight_times_as_long_as_the_majority_for_the_first_records() {
+    long majorityMs = ReplicaSettings.DEFAULT.flushTimeMaxMs();
+    leadEmptyLogWith(B, C);
     fixture.append(1);
     check();
     pollFor(majorityMs);
@@ -92,7 +110,6 @@ class SlowFollowerDetectorTest {
     check();
 
     assertFalse(pollFor(8 * majorityMs - 1));
-    assertFalse(detector.isBarredFromIsr(C));
     assertTrue(pollFor(1));
   }
 
@@ -216,11 +233,11 @@ class SlowFollowerDetectorTest {
   void the_minimum_in_sync_end_offset_considers_only_the_followers_in_the_isr() {
     leadWith(B, C);
     replicateToB(2);
-    fixture.fetch(C, 1);
+    fixture.fetch(C, 2);
 
-    assertEquals(1, detector.minInSyncEndOffset(fixture.leader));
-    fixture.setIsr(LEADER, B);
     assertEquals(2, detector.minInSyncEndOffset(fixture.leader));
+    fixture.setIsr(LEADER, B);
+    assertEquals(3, detector.minInSyncEndOffset(fixture.leader));
     fixture.setIsr(LEADER);
     assertEquals(-1, detector.minInSyncEndOffset(fixture.leader));
   }
