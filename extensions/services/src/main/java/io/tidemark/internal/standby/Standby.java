@@ -114,6 +114,7 @@ public final class Standby implements CoordinatorCore {
 
   private final CheckpointScheduler checkpoints;
   private final LongSupplier handlerClock;
+  private final BusyTimeMeter busyTime = new BusyTimeMeter();
   private RoundPacerSettings pacing = RoundPacerSettings.DEFAULT;
 
   /** The current instance of the state, or null until metadata with the partition has arrived. */
@@ -336,6 +337,7 @@ public final class Standby implements CoordinatorCore {
       // A new leader fetches too, until it has applied all records of the earlier leaders.
       current.applier().maybeFetch();
     }
+    busyTime.record(sender.nowNanos(), sender.nanosSinceInput());
     return sender.drainEffects();
   }
 
@@ -502,6 +504,7 @@ public final class Standby implements CoordinatorCore {
             applier.state.releaseCheckStatus(),
             applier.appliedOffset(),
             applier.runtimeRecords.sessions.size(),
+            busyTime.busyPercent(),
             sender.agreedTime().earliestMs(),
             applier.state.status());
     setup.statusListener().accept(snapshot);

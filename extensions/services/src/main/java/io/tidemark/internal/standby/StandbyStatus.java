@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  *     could take over as leader at once
  * @param releaseCheck whether this release computes the same states as the previous release
  * @param appliedOffset all records below this offset are applied
+ * @param busyPercent the share of the last ten seconds in which the standby's thread was working
  * @param timestampMs when this snapshot was taken, in ms since the epoch. No new snapshot is taken
  *     while one of the application's handlers blocks
  * @param state further monitoring data that is specific to state machines or to the journal, from
@@ -25,5 +26,6 @@ public record StandbyStatus(
     ReleaseCheckStatus releaseCheck,
     long appliedOffset,
     int sessions,
+    int busyPercent,
     long timestampMs,
     @Nullable Object state) {}

@@ -84,6 +84,7 @@ class StandbySetTest {
         ReleaseCheckStatus.PASSED,
         /* appliedOffset= */ 0,
         /* sessions= */ 0,
+        /* busyPercent= */ 0,
         /* timestampMs= */ 0,
         /* state= */ null);
   }

@@ -11,6 +11,12 @@ import io.tidemark.machines.internal.core.MachinesStatus;
  *     as leader immediately
  * @param silentMs the time since the replica's thread last updated its status; a large value
  *     suggests that one of the application's command or event handlers is blocking that thread
+ * @param busyPercent the share of the last ten seconds in which that thread was working
  */
 public record MachineReplicaReport(
-    PartitionId partition, boolean leads, boolean loaded, long silentMs, MachinesStatus state) {}
+    PartitionId partition,
+    boolean leads,
+    boolean loaded,
+    long silentMs,
+    int busyPercent,
+    MachinesStatus state) {}

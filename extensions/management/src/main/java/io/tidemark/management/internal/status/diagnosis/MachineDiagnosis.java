@@ -19,15 +19,18 @@ import java.util.stream.Collectors;
 
 /**
  * Finds problems with replicated state machines for the cluster's status, such as unreadable state,
- * replicas that differ from their leader, blocked handlers, or a node that has replicas of a state
- * machine type for which the application has not called {@code Machines.init} there. {@link
- * ParkedWorkDiagnosis} covers failing timers.
+ * replicas that differ from their leader, blocked or saturated threads, or a node that has replicas
+ * of a state machine type for which the application has not called {@code Machines.init} there.
+ * {@link ParkedWorkDiagnosis} covers failing timers.
  *
  * <p>A faulty release usually affects every node in the same way, so each problem is reported once
  * per state machine type, with a list of the affected nodes.
  */
 final class MachineDiagnosis {
   private static final long BLOCKED_AFTER_MS = 10_000;
+
+  /** Even a saturated thread spends some time between its inputs, which is not measured. */
+  private static final int SATURATED_PERCENT = 80;
 
   /**
    * How long after a node's start the application may take to initialize its state machine types
@@ -38,6 +41,15 @@ final class MachineDiagnosis {
   private record Replica(int node, MachineReplicaReport report) {
     MachinesStatus state() {
       return report.state();
+    }
+
+    /**
+     * A follower is also busy while it loads its state, and a blocked thread is reported as such.
+     */
+    boolean isSaturatedLeader() {
+      return report.leads()
+          && report.busyPercent() >= SATURATED_PERCENT
+          && report.silentMs() <= BLOCKED_AFTER_MS;
     }
   }
 
@@ -61,6 +73,8 @@ final class MachineDiagnosis {
         .forEach((type, affected) -> problems.add(describeDiverged(type, affected)));
     groupFaultyByType(replicas, it -> it.report.silentMs() > BLOCKED_AFTER_MS)
         .forEach((type, affected) -> problems.add(describeBlocked(type, affected)));
+    groupFaultyByType(replicas, Replica::isSaturatedLeader)
+        .forEach((type, affected) -> problems.add(describeSaturated(type, affected)));
     notStarted.forEach(
         (type, nodes) ->
             problems.add(
@@ -127,6 +141,18 @@ final class MachineDiagnosis {
         type,
         partitions.size() == 1 ? "has" : "have",
         QuantityFormatter.duration(silentMs));
+  }
+
+  /** Describes the problem that the threads of these leaders are busy nearly all of the time. */
+  private static Problem describeSaturated(String type, List<Replica> leaders) {
+    int firstPartition = leaders.get(0).report.partition().partition();
+    return Kind.MACHINES_SATURATED.of(
+        "On %s, %s of machine type '%s' %s saturated, and busy %s%% of the time.",
+        formatNodes(leaders),
+        QuantityFormatter.partitions(leaders.size(), "partition " + firstPartition),
+        type,
+        leaders.size() == 1 ? "is" : "are",
+        leaders.stream().mapToInt(it -> it.report.busyPercent()).min().orElseThrow());
   }
 
   /**

@@ -106,6 +106,9 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
     MACHINES_BLOCKED(
         Severity.WARNING,
         "A handler or a serializer does not return. Take a thread dump, and restart the node."),
+    MACHINES_SATURATED(
+        Severity.WARNING,
+        "The partition runs one command at a time, and cannot run more of them. Move computation and blocking calls out of the handlers, or copy the state machines to a type with more partitions."),
     WORK_PARKED(
         Severity.WARNING,
         "Fix the cause; the leader keeps retrying. 'tidemark machine TYPE' lists the parked timers. Discard a timer if it can never succeed."),

@@ -95,6 +95,10 @@ class ClusterStatusReportTest {
   private GroupLagTracker.Content unread = GroupLagTracker.Content.RECORDS;
   private final GroupLagTracker progress = new GroupLagTracker(60_000, range -> unread);
   private MetadataImage image = MetadataImage.EMPTY;
+
+  /** What the next reports of state machine replicas say about their threads. */
+  private int busyPercent;
+
   private List<GroupLag> stalled = List.of();
   private int controller = 1;
   private Set<PartitionId> loaded = Set.of();
@@ -389,7 +393,10 @@ class ClusterStatusReportTest {
             unavailable,
             Map.of("hamlet", "no handler"));
     reportMachineReplicas(
-        id, List.of(new MachineReplicaReport(SHOWS, leads, unavailable == 0, silentMs, state)));
+        id,
+        List.of(
+            new MachineReplicaReport(
+                SHOWS, leads, unavailable == 0, silentMs, busyPercent, state)));
   }
 
   private void reportMachineReplicas(int id, List<MachineReplicaReport> machines) {
@@ -450,6 +457,18 @@ class ClusterStatusReportTest {
     assertOnly(Kind.MACHINES_NOT_STARTED, "Node 3 has replicas of machine type 'show'");
   }
 
+  @Test
+  void a_saturated_thread_is_a_problem_only_on_the_leader() {
+    startMachineType("show");
+    busyPercent = 95;
+    reportHealthyStandby(2, /* leads= */ false);
+    reportHealthyStandby(1, /* leads= */ true);
+
+    assertOnly(
+        Kind.MACHINES_SATURATED,
+        "On node 1, partition 0 of machine type 'show' is saturated, and busy 95% of the time.");
+  }
+
   /** Lets node 1 report these parked timers as the leader of the type's only partition. */
   private void reportParkedTimers(String type, int count, ParkedWorkEntry... oldest) {
     var state =
@@ -470,7 +489,12 @@ class ClusterStatusReportTest {
         1,
         List.of(
             new MachineReplicaReport(
-                SHOWS, /* leads= */ true, /* loaded= */ true, /* silentMs= */ 0, state)));
+                SHOWS,
+                /* leads= */ true,
+                /* loaded= */ true,
+                /* silentMs= */ 0,
+                busyPercent,
+                state)));
   }
 
   private void startMachineType(String type) {
