@@ -61,6 +61,9 @@ public final class SessionClient {
    */
   private static final int MAX_OPERATIONS_PER_DRAIN = 4_096;
 
+  /** A few larger commands can fill a request, which is then sent without waiting. */
+  private static final int MAX_DEFERRABLE_BYTES = 2 << 10;
+
   private static final Duration TICK_INTERVAL = Duration.ofMillis(20);
   private static final Duration IDLE_TICK_INTERVAL = Duration.ofSeconds(1);
   private static final String CLOSED_REASON =
@@ -130,7 +133,11 @@ public final class SessionClient {
       return;
     }
     operationMemory.add(queueIndex, OperationMemoryLimiter.sizeOf(operation));
-    if (queue.add(operation.withCallback(new MemoryTrackingCallback(operation, queueIndex)))) {
+    boolean isDeferrable =
+        operation.kind() == OperationKind.COMMAND
+            && operation.body().remaining() <= MAX_DEFERRABLE_BYTES;
+    if (queue.add(
+        operation.withCallback(new MemoryTrackingCallback(operation, queueIndex)), isDeferrable)) {
       Uninterruptibly.tell(actor, new Wake());
     }
   }
@@ -315,6 +322,9 @@ public final class SessionClient {
       operationMemory.updateAccount();
       core.setPaused(replyMemory.shouldPauseSending());
       core.flush(now);
+      if (core.wouldQueueAnyCommand()) {
+        queue.deferUntilNextDrain();
+      }
       callbacks.deliver();
       pacingTimer.scheduleBy(core.nextDeadline(), now);
       Duration tickDelay = operationMemory.isEmpty() ? IDLE_TICK_INTERVAL : TICK_INTERVAL;

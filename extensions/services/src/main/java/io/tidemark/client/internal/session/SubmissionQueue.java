@@ -3,6 +3,7 @@ package io.tidemark.client.internal.session;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
@@ -12,8 +13,12 @@ import java.util.function.Consumer;
  * <p>Invariant: each operation is either taken by the actor or rejected, exactly once.
  */
 final class SubmissionQueue<T> {
+  /** So many deferred operations wake the actor after all, because they may fill a request. */
+  static final int MAX_DEFERRED = 64;
+
   private final Queue<T> queue = new ConcurrentLinkedQueue<>();
   private final AtomicBoolean isWakeUpPending = new AtomicBoolean();
+  private final AtomicInteger remainingDeferrals = new AtomicInteger();
   private final Consumer<T> reject;
   private volatile boolean closed;
 
@@ -21,19 +26,35 @@ final class SubmissionQueue<T> {
     this.reject = reject;
   }
 
-  /** Adds an operation, and returns whether the caller must wake the actor. */
-  boolean add(T operation) {
+  /**
+   * Adds an operation, and returns whether the caller must wake the actor.
+   *
+   * @param isDeferrable whether the operation may stay here after {@link #deferUntilNextDrain}
+   */
+  boolean add(T operation, boolean isDeferrable) {
     queue.add(operation);
     // Checked after adding, because a concurrent close() may already have emptied the queue.
     if (closed) {
       rejectAll();
       return false;
     }
-    return claimWakeUp();
+    // Also checked after adding, so that the drain which ends the deferral finds the operation.
+    boolean isDeferred =
+        isDeferrable && remainingDeferrals.get() > 0 && remainingDeferrals.decrementAndGet() > 0;
+    return !isDeferred && claimWakeUp();
+  }
+
+  /**
+   * Lets deferrable operations wait for the next drain without a wake-up. The actor calls this when
+   * it could only queue them, and is sure to run again soon.
+   */
+  void deferUntilNextDrain() {
+    remainingDeferrals.set(MAX_DEFERRED);
   }
 
   /** Passes waiting operations to the actor, and returns whether it must wake itself for more. */
   boolean drain(int limit, Consumer<T> receiver) {
+    remainingDeferrals.set(0);
     isWakeUpPending.set(false);
     for (int i = 0; i < limit && !queue.isEmpty(); i++) {
       receiver.accept(queue.remove());

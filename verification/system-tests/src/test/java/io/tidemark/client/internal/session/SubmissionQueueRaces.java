@@ -17,19 +17,32 @@ public final class SubmissionQueueRaces {
         () ->
             new SubmissionQueueRaces()
                 .an_operation_added_while_the_actor_drains_the_queue_wakes_the_actor_again(),
+        () -> new SubmissionQueueRaces().a_deferrable_operation_is_drained_or_wakes_the_actor(),
         () -> new SubmissionQueueRaces().an_operation_that_races_with_close_is_rejected_once());
   }
 
   private void an_operation_added_while_the_actor_drains_the_queue_wakes_the_actor_again() {
-    queue.add("first");
+    queue.add("first", /* isDeferrable= */ false);
 
-    race(() -> wakeIf(queue.add("second")), () -> wakeIf(queue.drain(1, this::handle)));
+    race(
+        () -> wakeIf(queue.add("second", /* isDeferrable= */ false)),
+        () -> wakeIf(queue.drain(1, this::handle)));
 
     require(isWakeUpPending, "the actor is woken for the second operation");
   }
 
+  private void a_deferrable_operation_is_drained_or_wakes_the_actor() {
+    queue.deferUntilNextDrain();
+
+    race(
+        () -> wakeIf(queue.add("first", /* isDeferrable= */ true)),
+        () -> wakeIf(queue.drain(1, this::handle)));
+
+    require(handled.get() == 1 || isWakeUpPending, "the operation does not stay in the queue");
+  }
+
   private void an_operation_that_races_with_close_is_rejected_once() {
-    race(() -> queue.add("first"), queue::close);
+    race(() -> queue.add("first", /* isDeferrable= */ false), queue::close);
 
     require(handled.get() == 1, "the operation is rejected once");
   }

@@ -143,6 +143,11 @@ final class CommandQueue {
     return commands.isEmpty();
   }
 
+  /** Returns whether some commands are in flight, and others have not been sent. */
+  boolean waitsBehindRequest() {
+    return inFlightCount > 0 && commands.size() > inFlightCount;
+  }
+
   /** Returns how many commands have ever been added to this queue. */
   long addedCount() {
     return addedCount;

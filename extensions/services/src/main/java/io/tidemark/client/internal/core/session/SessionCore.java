@@ -226,6 +226,19 @@ public final class SessionCore {
   }
 
   /**
+   * Returns whether every partition already has commands that wait behind a request in flight. A
+   * further command could only join them until a response arrives or {@link #nextDeadline} passes.
+   */
+  public boolean wouldQueueAnyCommand() {
+    for (Partition partition : partitions) {
+      if (!partition.commands().waitsBehindRequest()) {
+        return false;
+      }
+    }
+    return !partitions.isEmpty();
+  }
+
+  /**
    * Returns when {@link #flush} must next be called to send a delayed batch, or {@code NEVER} if no
    * batch is delayed. This needs a much more precise timer than the regular tick.
    */
