@@ -43,9 +43,9 @@ final class CompactionSchedule {
    * {@link #COOLDOWN_MS} has passed. A busy log with a small state would otherwise copy that state
    * several times a second.
    */
-  private static final long COOLDOWN_BYTES = 64 << 20;
+  private static final long COOLDOWN_BYTES = 256 << 20;
 
-  private static final long COOLDOWN_MS = SECONDS.toMillis(10);
+  private static final long COOLDOWN_MS = SECONDS.toMillis(40);
 
   /**
    * The spare disk space that is required to postpone a pass. It is well above the default of
