@@ -4,14 +4,21 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.persistence.query.Offset;
 import akka.persistence.typed.PersistenceId;
 import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
+import akka.stream.KillSwitch;
+import akka.stream.KillSwitches;
+import akka.stream.javadsl.Keep;
+import akka.stream.javadsl.Sink;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import io.tidemark.bench.callers.CpuTime;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.entities.JournalQueries;
+import io.tidemark.internal.entityjournal.StreamId;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -30,7 +37,8 @@ import java.util.concurrent.TimeUnit;
  * measures one round for each line of standard input, so that several journals can take turns.
  *
  * <p>The arguments are the journal's name, the seconds for each workload, and the IDs of further
- * processes whose CPU time counts. With 0 seconds, it only runs a node.
+ * processes whose CPU time counts. With 0 seconds, it only runs a node. With the system property
+ * {@code bench.follow}, it also measures a query that follows all slices of the replicated journal.
  */
 public final class EntityBenchmark {
   private static final int BUSY_ENTITIES = 200;
@@ -39,13 +47,16 @@ public final class EntityBenchmark {
   private static final int MAX_WARM_UP_SECONDS = 300;
   private static final long TIMEOUT_SECONDS = 120;
 
+  /** The entity type whose events the query emits, and the prefix of those entities' IDs. */
+  private static final String FOLLOWED = "Followed";
+
   /** Writes so many events one after the other, and stops. */
   private static final class Writer extends EventSourcedBehavior<Integer, byte[], Long> {
     private final ActorContext<Integer> context;
     private final Runnable done;
 
     Writer(ActorContext<Integer> context, String id, Runnable done) {
-      super(PersistenceId.of("Writer", id));
+      super(PersistenceId.of(id.startsWith(FOLLOWED) ? FOLLOWED : "Writer", id));
       this.context = context;
       this.done = done;
     }
@@ -73,6 +84,9 @@ public final class EntityBenchmark {
   private final Map<String, Object> figures = new LinkedHashMap<>();
   private final List<ProcessHandle> processes = new ArrayList<>(List.of(ProcessHandle.current()));
 
+  /** Where the query that follows all slices continues in its next round. */
+  private volatile Offset followedOffset = Offset.noOffset();
+
   private EntityBenchmark(List<String> others) {
     others.forEach(pid -> processes.add(ProcessHandle.of(Long.parseLong(pid)).orElseThrow()));
   }
@@ -96,15 +110,18 @@ public final class EntityBenchmark {
 
   private void entities(String journal, int seconds) throws Exception {
     run("short", RECOVERING_ENTITIES, BUSY_ENTITIES, 20);
-    Map<String, Callable<Long>> workloads = new LinkedHashMap<>();
-    workloads.put(
-        "busyEvents", () -> run("busy" + System.nanoTime(), BUSY_ENTITIES, BUSY_ENTITIES, 50));
-    workloads.put("recoveries", () -> run("short", RECOVERING_ENTITIES, 16, 0));
-    workloads.put("loneEvents", () -> run("lone" + System.nanoTime(), 1, 1, 500));
-    for (var workload : workloads.entrySet()) {
+    List<Callable<CpuTime>> workloads = new ArrayList<>();
+    workloads.add(() -> measure("busyEvents", seconds, () -> persistBusily("busy")));
+    workloads.add(
+        () -> measure("recoveries", seconds, () -> run("short", RECOVERING_ENTITIES, 16, 0)));
+    workloads.add(
+        () -> measure("loneEvents", seconds, () -> run("lone" + System.nanoTime(), 1, 1, 500)));
+    if (Boolean.getBoolean("bench.follow")) {
+      workloads.add(() -> measureFollowing(seconds));
+    }
+    for (Callable<CpuTime> workload : workloads) {
       for (int spent = 0; spent < MAX_WARM_UP_SECONDS; spent += seconds) {
-        if (measure(workload.getKey(), seconds, workload.getValue()).compilerPercent()
-            < WARM_COMPILER_PERCENT) {
+        if (workload.call().compilerPercent() < WARM_COMPILER_PERCENT) {
           break;
         }
       }
@@ -114,10 +131,43 @@ public final class EntityBenchmark {
     BufferedReader turns =
         new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8));
     while (turns.readLine() != null) {
-      for (var workload : workloads.entrySet()) {
-        measure(workload.getKey(), seconds, workload.getValue());
+      for (Callable<CpuTime> workload : workloads) {
+        workload.call();
       }
       printFigures();
+    }
+  }
+
+  private long persistBusily(String name) throws InterruptedException {
+    return run(name + System.nanoTime(), BUSY_ENTITIES, BUSY_ENTITIES, 50);
+  }
+
+  /** Measures how many events per second are persisted, and emitted by a live query. */
+  private CpuTime measureFollowing(int seconds) throws Exception {
+    Semaphore emitted = new Semaphore(0);
+    KillSwitch query =
+        JournalQueries.get(system)
+            .eventsBySlices(FOLLOWED, 0, StreamId.SLICES - 1, followedOffset)
+            .viaMat(KillSwitches.single(), Keep.right())
+            .to(
+                Sink.foreach(
+                    event -> {
+                      followedOffset = event.offset();
+                      emitted.release();
+                    }))
+            .run(system);
+    Callable<Long> persistAndFollow =
+        () -> {
+          long events = persistBusily(FOLLOWED);
+          acquire(emitted, (int) events);
+          return events;
+        };
+    try {
+      // The query must first pass over what the other workloads have written.
+      persistAndFollow.call();
+      return measure("followedEvents", seconds, persistAndFollow);
+    } finally {
+      query.shutdown();
     }
   }
 

@@ -133,11 +133,11 @@ class SettingsValidationTest {
   @Test
   @Tag("long")
   void a_node_does_not_start_with_an_invalid_setting_of_an_optional_module() {
-    Config config = configWith("tidemark { auto-start = off, entities.partitions = 3 }");
+    Config config = configWith("tidemark { auto-start = off, entities.partitions = 17 }");
     ActorTestKit kit = ActorTestKit.create(config);
     try {
       assertThatThrownBy(() -> Tidemark.get(kit.system()))
-          .hasMessage("tidemark.entities.partitions is 3; allowed: one of 1, 2, 4, 8, 16");
+          .hasMessage("tidemark.entities.partitions is 17; allowed: 1 to 16");
     } finally {
       kit.shutdownTestKit();
     }

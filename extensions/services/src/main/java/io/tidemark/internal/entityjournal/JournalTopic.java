@@ -7,7 +7,8 @@ import io.tidemark.internal.protocol.TopicName;
  * holds a contiguous range of Akka Persistence's 1,024 slices, so a query by slices reads only some
  * of the partitions.
  *
- * @param partitions a power of two, so that partition boundaries align with Akka's slice ranges
+ * @param partitions from 1 to 16. Only with a power of two do the partitions' boundaries align with
+ *     Akka's slice ranges
  */
 public record JournalTopic(String topic, int partitions) {
   public static final int MAX_PARTITIONS = 16;

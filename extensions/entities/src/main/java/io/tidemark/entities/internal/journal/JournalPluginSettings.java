@@ -4,8 +4,6 @@ import com.typesafe.config.Config;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.settings.SettingsReader;
-import java.util.List;
-import java.util.stream.IntStream;
 
 /**
  * The settings of one of the replicated journal's plugins: the journal, snapshot store, durable
@@ -27,11 +25,6 @@ public record JournalPluginSettings(JournalTopic journal, String writePluginId) 
   static final String WRITE_PLUGIN = "write-plugin";
 
   private static final String DEFAULT_JOURNAL = "default";
-  private static final List<String> VALID_PARTITION_COUNTS =
-      IntStream.rangeClosed(1, JournalTopic.MAX_PARTITIONS)
-          .filter(count -> JournalTopic.MAX_PARTITIONS % count == 0)
-          .mapToObj(Integer::toString)
-          .toList();
 
   /**
    * Reads the settings that Akka has passed to a plugin. An entity or a query can supply these at
@@ -61,7 +54,7 @@ public record JournalPluginSettings(JournalTopic journal, String writePluginId) 
     JournalTopic journal =
         new JournalTopic(
             topicOf(reader, pluginId + "." + JOURNAL_NAME),
-            Integer.parseInt(reader.getOneOf(partitionsPath, VALID_PARTITION_COUNTS)));
+            reader.getInt(partitionsPath, 1, JournalTopic.MAX_PARTITIONS));
     return new JournalPluginSettings(journal, writePluginOf(config, pluginId));
   }
 
