@@ -49,7 +49,7 @@ import java.util.function.Predicate;
  */
 public final class MachineType<E, S> {
   /** The number of partitions of a state machine type or map that does not choose its own. */
-  public static final int DEFAULT_PARTITIONS = 3;
+  public static final int DEFAULT_PARTITIONS = 1;
 
   private static final int MAX_NAME_LENGTH = 200;
 
@@ -161,12 +161,14 @@ public final class MachineType<E, S> {
 
   /**
    * Sets the number of partitions over which the state machines are spread. Each partition runs one
-   * command at a time on its leader, so this number limits parallelism.
+   * command at a time on its leader, so this number limits parallelism. One partition is the
+   * fastest choice unless the handlers compute for long, because its commands share the fewest
+   * appends.
    *
    * <p>The number is fixed when the type first starts in a cluster. If you change it later, {@link
    * Machines#init} throws or, if the node has not yet joined the cluster, its requests fail.
    *
-   * @param partitions from 1 to 1,000; the default is 3
+   * @param partitions from 1 to 1,000; the default is 1
    * @throws IllegalArgumentException if the number is out of range
    */
   public MachineType<E, S> withPartitions(int partitions) {

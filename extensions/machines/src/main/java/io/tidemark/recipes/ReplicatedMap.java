@@ -59,7 +59,7 @@ public final class ReplicatedMap<V> {
   }
 
   /**
-   * Starts a map with 3 partitions, whose values are stored as JSON under the same strict rules as
+   * Starts a map with one partition, whose values are stored as JSON under the same strict rules as
    * the classes of a {@link MachineType}. Call it on every node during startup.
    *
    * @param name 1 to 196 ASCII letters, digits, dots, underscores or hyphens. The map's topic is
