@@ -18,19 +18,20 @@ import java.util.concurrent.TimeUnit;
 /**
  * The workload {@code order} of the performance regression check {@code bench budget}, which counts
  * the fixed cost of an append as an embedding application pays it. Callers on the three nodes place
- * 125 orders a second, which gives each of three partitions as many as 500 a second give each of
- * twelve. A higher rate would saturate a slow host, whose larger batches would then hide the cost.
+ * 40 orders a second, so that nearly every order needs its own append. At a higher rate, a slow
+ * host would collect larger batches, which would hide the cost.
  */
 public final class FixedRateOrderWorkload implements BudgetWorkload {
   private static final String PORT = "bench.budget.callers-port";
-  private static final int SECONDS = 4;
+  private static final int SECONDS = 8;
   private static final CallerLoad LOAD =
       new CallerLoad(
           /* orders= */ true,
           /* types= */ 1,
           MachineType.DEFAULT_PARTITIONS,
           /* inFlight= */ 256,
-          /* rate= */ 125);
+          /* rate= */ 40,
+          /* computeMicros= */ 0);
 
   /** Lets the benchmark start callers on a node. */
   public static final class OnNode extends AbstractExtensionId<Extension> {

@@ -19,6 +19,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -194,8 +195,13 @@ public final class BenchCluster {
 
   public TopicDescription createTopic(String name, int partitions, String cleanupPolicy)
       throws Exception {
-    Map<String, String> configs =
-        Map.of("min-insync-replicas", "2", "cleanup-policy", cleanupPolicy);
+    return createTopic(name, partitions, Map.of("cleanup-policy", cleanupPolicy));
+  }
+
+  public TopicDescription createTopic(String name, int partitions, Map<String, String> settings)
+      throws Exception {
+    Map<String, String> configs = new HashMap<>(settings);
+    configs.put("min-insync-replicas", "2");
     await(client().createTopic(name, partitions, NODES, configs));
     return cluster.awaitInSync("topic ready", name);
   }

@@ -29,11 +29,7 @@ public record MeasurementWindow(
   /** Warms up and then measures. The warmup begins with the first acknowledgement. */
   public static MeasurementWindow measure(
       BenchCluster cluster, AckRecorder tally, int warmup, int seconds) throws Exception {
-    awaitFirstResult(cluster, tally);
-    if (warmup > 0) {
-      cluster.progress().printMessage("warming up for " + warmup + " s");
-      cluster.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(warmup));
-    }
+    warmUp(cluster, tally, warmup);
     cluster.progress().printMessage("measuring for " + seconds + " s");
     ResourceUsage before = ResourceUsage.of(cluster);
     tally.takeLatencies();
@@ -58,6 +54,16 @@ public record MeasurementWindow(
         perSecond.stream().mapToDouble(Double::doubleValue).toArray(),
         latencies,
         used);
+  }
+
+  /** Waits for the first result, and then for so many seconds. */
+  public static void warmUp(BenchCluster cluster, AckRecorder tally, int seconds)
+      throws InterruptedException {
+    awaitFirstResult(cluster, tally);
+    if (seconds > 0) {
+      cluster.progress().printMessage("warming up for " + seconds + " s");
+      cluster.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(seconds));
+    }
   }
 
   /** Waits until an operation has been acknowledged or has failed. */

@@ -37,6 +37,7 @@ public record ResourceUsageDelta(
    */
   public void addTo(RunResults figures, long records) {
     double ofNodes = nodes.stream().mapToDouble(Node::cpu).sum();
+    double ofBusiestNode = nodes.stream().mapToDouble(Node::cpu).max().orElseThrow();
     Counts counts = nodes.stream().map(Node::counts).reduce(Counts.NONE, Counts::plus);
     figures.add("clientCpuSeconds", "CPU seconds, client", client, 2);
     for (int i = 0; i < nodes.size(); i++) {
@@ -51,6 +52,11 @@ public record ResourceUsageDelta(
             3)
         .add("clientMicrosPerRecord", "  of the client", per(client * 1e6, records), 3)
         .add("nodesMicrosPerRecord", "  of the nodes", per(ofNodes * 1e6, records), 3)
+        .add(
+            "busiestNodeMicrosPerRecord",
+            "  of the busiest node",
+            per(ofBusiestNode * 1e6, records),
+            3)
         .add("gcMillis", "ms in collections, all nodes", counts.collectMillis(), 0)
         .add(
             "bytesPerRecord",

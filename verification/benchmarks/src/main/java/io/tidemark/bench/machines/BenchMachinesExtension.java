@@ -24,7 +24,10 @@ import java.nio.ByteBuffer;
  */
 public final class BenchMachinesExtension
     extends AbstractExtensionId<BenchMachinesExtension.Started> implements ExtensionIdProvider {
-  /** The system property with the partitions of the counters, and of the map. */
+  /**
+   * The system property with the partitions of the counters and of the map. Without it they have
+   * three, so that the chaos test covers several.
+   */
   public static final String PARTITIONS = "bench.machines.partitions";
 
   /** The system property with the port of {@link RemoteCallers}, if callers run on the nodes. */

@@ -67,6 +67,12 @@ final class MachineLoadOptions {
       description = "Size of the values of puts and gets (default: ${DEFAULT-VALUE}).")
   private int size = 100;
 
+  @Option(
+      names = "--compute",
+      paramLabel = "MICROS",
+      description = "Extra CPU time of each order's handler (default: ${DEFAULT-VALUE}).")
+  private int computeMicros;
+
   void check(ClusterOptions cluster) {
     time.check(cluster);
     cluster.choose(
@@ -76,6 +82,7 @@ final class MachineLoadOptions {
         "callers on the nodes send only commands or orders");
     cluster.require(types == 1 || runsOnNodes(), "--types needs callers on the nodes");
     cluster.require("--types", types, 1, 20);
+    cluster.require("--compute", computeMicros, 0, placesOrders() ? 100_000 : 0);
     cluster.require("--in-flight", inFlight, runsOnNodes() ? BenchCluster.NODES : 1, 10_000);
     if (rate != 0) {
       cluster.require("--rate", rate, 10, Integer.MAX_VALUE);
@@ -89,6 +96,7 @@ final class MachineLoadOptions {
     parameters.put("inFlight", inFlight);
     parameters.put("rate", rate);
     parameters.put("types", types);
+    parameters.put("computeMicros", computeMicros);
     parameters.put("partitions", partitions);
     parameters.put("size", size);
     time.addTo(parameters);
@@ -115,7 +123,7 @@ final class MachineLoadOptions {
   }
 
   CallerLoad forNodes() {
-    return new CallerLoad(placesOrders(), types, partitions, inFlight, rate);
+    return new CallerLoad(placesOrders(), types, partitions, inFlight, rate, computeMicros);
   }
 
   MachineRequestLoad.Plan forClient() {

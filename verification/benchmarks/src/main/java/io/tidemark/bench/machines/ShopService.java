@@ -10,11 +10,14 @@ import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
 import io.tidemark.machines.Query;
+import java.lang.management.ManagementFactory;
+import java.lang.management.ThreadMXBean;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -44,7 +47,12 @@ public final class ShopService implements Callers.Service {
   private ShopService(Machines machines, CallerLoad load) {
     if (load.orders()) {
       counters = List.of();
-      customers = startTypes(machines, load, ShopService::customers, Callers.CUSTOMERS);
+      customers =
+          startTypes(
+              machines,
+              load,
+              (name, partitions) -> customers(name, partitions, load.computeMicros()),
+              Callers.CUSTOMERS);
     } else {
       counters = startTypes(machines, load, BenchMachinesExtension::counters, Callers.COUNTERS);
       customers = List.of();
@@ -61,8 +69,12 @@ public final class ShopService implements Callers.Service {
   }
 
   private static String nameOf(CallerLoad load) {
-    return "%s-%sx%s"
-        .formatted(load.orders() ? "customer" : "counter", load.types(), load.partitions());
+    return "%s-%sx%s-%s"
+        .formatted(
+            load.orders() ? "customer" : "counter",
+            load.types(),
+            load.partitions(),
+            load.computeMicros());
   }
 
   /** Starts the load's types, and spreads the given number of state machines evenly over them. */
@@ -86,11 +98,13 @@ public final class ShopService implements Callers.Service {
     return List.copyOf(topics);
   }
 
-  private static MachineType<Object, Customer> customers(String name, int partitions) {
+  private static MachineType<Object, Customer> customers(
+      String name, int partitions, int computeMicros) {
     return MachineType.<Object, Customer>of(name, Customer.NEW)
         .onCommand(
             Place.class,
             (customer, place, effect) -> {
+              compute(computeMicros);
               var placed = effect.persist(place.order());
               return (place.expires()
                       ? placed.startTimer("release", new Release(), Customer.RESERVED_FOR)
@@ -105,6 +119,17 @@ public final class ShopService implements Callers.Service {
         .onEvent(Order.class, Customer::after)
         .onEvent(Released.class, (customer, released) -> customer.released())
         .withPartitions(partitions);
+  }
+
+  /** Uses CPU time. Waiting for the clock would not do, because a thread also waits for a core. */
+  private static void compute(int micros) {
+    if (micros > 0) {
+      ThreadMXBean threads = ManagementFactory.getThreadMXBean();
+      long endNanos = threads.getCurrentThreadCpuTime() + TimeUnit.MICROSECONDS.toNanos(micros);
+      while (threads.getCurrentThreadCpuTime() < endNanos) {
+        Thread.onSpinWait();
+      }
+    }
   }
 
   @Override

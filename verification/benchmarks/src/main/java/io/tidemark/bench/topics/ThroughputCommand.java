@@ -36,10 +36,11 @@ import picocli.CommandLine.Option;
       "Writes as fast as the cluster acknowledges, with 32 MiB in flight (a closed loop), and"
           + " reports how many records were acknowledged in each second.",
       "Latencies are those of a full queue; for others see bench latency. Records are counted at"
-          + " the end, by their offsets. Each node needs disk space for all that is written."
+          + " the end, by their offsets. Without --retention, each node needs disk space for all that is written."
     })
 public final class ThroughputCommand implements Callable<Integer> {
   private static final int MAX_PRODUCERS = 16;
+  private static final String TOPIC = "throughput";
 
   @Mixin private ClusterOptions cluster;
   @Mixin private LoadOptions load = new LoadOptions(8);
@@ -60,7 +61,13 @@ public final class ThroughputCommand implements Callable<Integer> {
       description = "Writes in transactions, and commits this often (default: no transactions).")
   private int commitMs;
 
-  private int topics;
+  @Option(
+      names = "--retention",
+      paramLabel = "MIB",
+      description =
+          "How much of each partition is kept. With a limit, the nodes keep reusing the same"
+              + " memory and disk space (default: no limit).")
+  private int retentionMib;
 
   @Override
   public Integer call() throws Exception {
@@ -69,20 +76,28 @@ public final class ThroughputCommand implements Callable<Integer> {
     time.check(cluster);
     cluster.require("--producers", producers, 1, MAX_PRODUCERS);
     cluster.require("--commit-interval", commitMs, 0, load.acks() == Acks.ALL ? 10_000 : 0);
+    cluster.require("--retention", retentionMib, 0, 1 << 20);
     Map<String, Object> parameters = new LinkedHashMap<>();
     load.addTo(parameters);
     time.addTo(parameters);
     parameters.put("producers", producers);
     parameters.put("commitInterval", commitMs);
+    parameters.put("retentionMib", retentionMib);
     cluster.addTo(parameters);
+    // All turns write to one topic, so that its retention reaches a steady state.
     return BenchmarkRunner.execute(
-        cluster, parameters, List.of(), turns.of(cluster, parameters, this::measure));
+        cluster,
+        parameters,
+        List.of(),
+        bench -> {
+          String retention = retentionMib == 0 ? "unlimited" : retentionMib + " MiB";
+          bench.createTopic(TOPIC, load.partitions(), Map.of("retention-bytes", retention));
+          AckRecorder tally = new AckRecorder(load.partitions());
+          return turns.of(cluster, parameters, running -> measure(running, tally)).run(bench);
+        });
   }
 
-  private RunResults measure(BenchCluster bench) throws Exception {
-    String topic = "throughput-" + ++topics;
-    bench.createTopic(topic, load.partitions());
-    AckRecorder tally = new AckRecorder(load.partitions());
+  private RunResults measure(BenchCluster bench, AckRecorder tally) throws Exception {
     List<RecordWriter> writers = new ArrayList<>();
     for (int i = 0; i < producers; i++) {
       var settings =
@@ -91,7 +106,7 @@ public final class ThroughputCommand implements Callable<Integer> {
       writers.add(
           new RecordWriter(
               new RecordWriter.Target(
-                  Producer.create(settings), topic, load.size(), commitMs * 1_000_000L),
+                  Producer.create(settings), TOPIC, load.size(), commitMs * 1_000_000L),
               tally,
               inFlight,
               SendSchedule.closedLoop(inFlight),
@@ -106,8 +121,7 @@ public final class ThroughputCommand implements Callable<Integer> {
     window.addThroughput(figures, load.size());
     window.addLatencies(figures);
     window.used().addTo(figures, window.records());
-    RecordCountCheck.of(bench, topic, tally).addTo(figures, load.acks(), tally);
-    await(bench.client().admin().deleteTopic(topic));
+    RecordCountCheck.of(bench, TOPIC, tally).addTo(figures, load.acks(), tally);
     return figures;
   }
 }

@@ -1,6 +1,5 @@
 package io.tidemark.benchmark;
 
-import java.time.Duration;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -38,17 +37,15 @@ final class BacklogRun {
       TimeUnit.MILLISECONDS.sleep(1);
     }
     Load.sleepUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(plan.warmUp));
-    Duration client = Duration.ofNanos(Load.cpuNanos());
-    Duration ofNodes = nodes.cpu();
+    CpuUsage cpuBefore = CpuUsage.of(nodes);
     long before = run.read.sum();
     Load.sleepUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(plan.seconds));
     long records = run.read.sum() - before;
-    client = Duration.ofNanos(Load.cpuNanos()).minus(client);
-    ofNodes = nodes.cpu().minus(ofNodes);
+    CpuUsage cpu = CpuUsage.of(nodes).since(cpuBefore);
     reader.interrupt();
     reader.join();
     run.check();
-    return Measurement.ofReading(plan, records, client, ofNodes);
+    return Measurement.ofReading(plan, records, cpu);
   }
 
   private void write() throws Exception {

@@ -30,11 +30,11 @@ public final class Charts {
           "etcd",
           "PostgreSQL, 2 standbys",
           "PostgreSQL");
-  private static final String BLUE = "#56a8e0";
+  static final String BLUE = "#56a8e0";
   private static final String ORANGE = "#e69f00";
-  private static final String GRAY = "#c4cad1";
-  private static final int MARGIN = 16;
-  private static final int ROW = 22;
+  static final String GRAY = "#c4cad1";
+  static final int MARGIN = 16;
+  static final int ROW = 22;
 
   private Charts() {}
 
@@ -48,9 +48,8 @@ public final class Charts {
     Path target = args.length == 1 ? Path.of(args[0]) : home.resolve("docs/images");
     Path results = home.resolve("verification/benchmarks/results");
     List<Comparison> all = read(results);
-    // The overview compares rates. Latencies appear only in the detailed charts.
-    List<Comparison> rates = all.stream().filter(it -> !it.lowerIsBetter()).toList();
-    Files.writeString(target.resolve("chart-ratios.svg"), ratios(rates));
+    Files.writeString(target.resolve("chart-ratios.svg"), ratios(all));
+    Files.writeString(target.resolve("chart-latency.svg"), LatencyChart.draw(results));
     // These come from other builds or had unequal batch sizes, so the overview leaves them out.
     all.addAll(read(results.resolve("details")));
     for (Map.Entry<String, List<Comparison>> chart :
@@ -137,10 +136,9 @@ public final class Charts {
     for (Comparison comparison : comparisons) {
       y += ROW + 8;
       svg.text(MARGIN, y, "heading", comparison.title());
-      String better = comparison.lowerIsBetter() ? "less" : "more";
       int runs = comparison.values().values().stream().mapToInt(List::size).min().orElseThrow();
-      String note = "%s, %s is better; median and range of %s runs";
-      svg.text(Svg.WIDTH - MARGIN, y, "note end", note.formatted(comparison.unit(), better, runs));
+      String note = "%s, more is better; median and range of %s runs";
+      svg.text(Svg.WIDTH - MARGIN, y, "note end", note.formatted(comparison.unit(), runs));
       double most =
           comparison.values().values().stream().flatMap(List::stream).reduce(0.0, Math::max);
       DoubleUnaryOperator x = value -> 160 + 400 * value / most;
@@ -167,7 +165,7 @@ public final class Charts {
         number(spread.least(), digits) + " to " + number(spread.most(), digits));
   }
 
-  private static String number(double value, int significantDigits) {
+  static String number(double value, int significantDigits) {
     BigDecimal rounded = BigDecimal.valueOf(value).round(new MathContext(significantDigits));
     return String.format(Locale.ROOT, "%,." + Math.max(0, rounded.scale()) + "f", rounded);
   }

@@ -61,7 +61,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
           "The other systems; default: kafka for topics, jraft for state machines, and etcd for"
               + " the map. For read also kafka-committing, and for commands and orders"
               + " jraft-batched, or jraft-groups with a Raft group for each of Tidemark's"
-              + " partitions")
+              + " partitions. For orders also tidemark-3-partitions")
   private List<String> against;
 
   @Option(
@@ -70,6 +70,12 @@ public final class ClusterBenchmark implements Callable<Integer> {
           "Another checkout of Tidemark to measure; can be repeated. Other systems then run only"
               + " with --against")
   private List<Path> baselines = new ArrayList<>();
+
+  @Option(
+      names = "--round-trip",
+      description =
+          "Milliseconds that a packet and its answer are delayed; needs 'run --own-network'")
+  private int roundTripMs;
 
   @Option(names = "--jvm-options", description = "For all JVMs of all systems; default: none")
   private String jvmOptions = "";
@@ -130,12 +136,26 @@ public final class ClusterBenchmark implements Callable<Integer> {
       if (!allowed.contains(peer)) {
         throw new IllegalArgumentException("--against takes some of " + allowed + ", not " + peer);
       }
+      if (plan.compute > 0 && !peer.startsWith(TIDEMARK)) {
+        throw new IllegalArgumentException(
+            "--compute needs --against " + Contestant.THREE_PARTITIONS);
+      }
     }
     contestants.addAll(0, baselines.stream().map(ClusterBenchmark::nameOfBaseline).toList());
     contestants.addAll(0, reads ? List.of(TIDEMARK, COMMITTABLE) : List.of(TIDEMARK));
     Files.createDirectories(plan.directory);
     Files.createDirectories(results.toAbsolutePath().getParent());
-    UsedMemory memory = new UsedMemory(home().resolve("verification/benchmarks/target/holes"));
+    try (NetworkDelay delay = new NetworkDelay(roundTripMs)) {
+      System.out.printf(Locale.ROOT, "round trip: %.2f ms%n", NetworkDelay.measureRoundTripMs());
+      String table = Table.of(measureRounds(contestants));
+      System.out.println();
+      System.out.print(table);
+    }
+    return 0;
+  }
+
+  private List<Measurement> measureRounds(List<String> contestants)
+      throws IOException, InterruptedException {
     List<Measurement> measurements = new ArrayList<>();
     if (plan.turns) {
       for (String contestant : contestants) {
@@ -144,10 +164,6 @@ public final class ClusterBenchmark implements Callable<Integer> {
     }
     for (int run = 1; run <= runs; run++) {
       for (String contestant : contestants) {
-        // With --turns, each run already reuses the pages that the previous run has freed.
-        if (plan.workload == Plan.Workload.THROUGHPUT && !plan.turns) {
-          memory.fill();
-        }
         System.out.printf(
             Locale.ROOT,
             "run %d of %d, %s; load average %.1f%n",
@@ -165,10 +181,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
             StandardOpenOption.APPEND);
       }
     }
-
-    System.out.println();
-    System.out.print(Table.of(measurements));
-    return 0;
+    return measurements;
   }
 
   /** Repeats unrecorded runs until the JIT compilers no longer distort the result. */
@@ -204,6 +217,9 @@ public final class ClusterBenchmark implements Callable<Integer> {
             .with("workload", plan.workload.toString())
             .with("rate", plan.rate)
             .with("types", plan.types)
+            .with("linger", plan.linger)
+            .with("computeMicros", plan.compute)
+            .with("roundTripMs", roundTripMs)
             .with("tuning", describeTuning());
     if (contestant.equals(TIDEMARK)) {
       tidemarkPartitions = (int) measurement.number("partitions");

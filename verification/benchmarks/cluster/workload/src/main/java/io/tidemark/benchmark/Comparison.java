@@ -20,8 +20,6 @@ import java.util.Map;
 record Comparison(String chart, String title, String unit, Map<String, List<Double>> values) {
   static final String TIDEMARK = "Tidemark";
 
-  private static final String LATENCY_UNIT = "ms";
-
   /**
    * Groups the lines of one result file, from {@link ClusterBenchmark} or {@code
    * verification/benchmarks/journals/run}. Runs of other builds of Tidemark are left out.
@@ -50,18 +48,21 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
   /** Says in the title if the runs did not use the default settings. */
   private Comparison labelledIfTuned(List<Measurement> runs) {
     boolean usesDefaults = runs.get(0).fields().getOrDefault("tuning", "").equals("");
-    return usesDefaults ? this : new Comparison(chart, title + " (tuned)", unit, values);
+    String tuning = usesDefaults ? "" : runs.get(0).text("tuning");
+    String label = tuning.matches("\\d+ partitions?") ? ", " + tuning : " (tuned)";
+    return usesDefaults ? this : new Comparison(chart, title + label, unit, values);
   }
 
   private static Comparison of(Setup setup, List<Measurement> runs) {
     Plan.Workload workload = setup.workload();
     String size = setup.size() % 1024 == 0 ? setup.size() / 1024 + " KiB" : setup.size() + " B";
     String flush = setup.flush().equals("os") ? "not flushed" : "flushed";
-    String rate = String.format(Locale.ROOT, "%,d", setup.rate());
     String inFlight = String.format(Locale.ROOT, "%,d", setup.inFlight());
     String title =
         switch (workload) {
           case THROUGHPUT -> "Write records of " + size + ", " + flush;
+          case LATENCY ->
+              throw new IllegalArgumentException("latencies belong into " + LatencyChart.FILE);
           case READ -> "Read records of " + size;
           case COMMANDS ->
               "Commands, " + inFlight + (setup.onNodes() ? " callers on the nodes" : " in flight");
@@ -73,10 +74,8 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
           case PUTS -> "Puts into the map, " + inFlight + " in flight";
           case GETS -> "Gets from the map, " + inFlight + " in flight";
         };
-    if (setup.rate() > 0) {
-      String fixedRate = "p99 at %s %s a second".formatted(rate, workload);
-      return new Comparison(
-          "machines", fixedRate, LATENCY_UNIT, values(runs, "contestant", "p99Ms"));
+    if (setup.roundTripMs() > 0) {
+      title += ", round trip of " + setup.roundTripMs() + " ms";
     }
     return new Comparison(
         workload.callsMachine() ? "machines" : "log",
@@ -96,7 +95,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
                 mapping(it -> it.number(field), toList())));
   }
 
-  private static String nameOf(String contestant) {
+  static String nameOf(String contestant) {
     return switch (contestant) {
       case "tidemark" -> TIDEMARK;
       case "tidemark-committable" -> TIDEMARK + ", committing";
@@ -113,11 +112,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
     };
   }
 
-  boolean lowerIsBetter() {
-    return unit.equals(LATENCY_UNIT);
-  }
-
-  /** For a comparison of rates: Tidemark's rate divided by the other system's, in each round. */
+  /** Returns Tidemark's rate divided by the other system's, in each round. */
   List<Double> speedAgainst(String other) {
     List<Double> ours = values.getOrDefault(TIDEMARK, List.of());
     List<Double> theirs = values.getOrDefault(other, List.of());

@@ -15,6 +15,7 @@ import java.util.List;
 record Contestant(List<?> cluster, List<String> command, String turn) {
   static final String TIDEMARK = "tidemark";
   static final String COMMITTABLE = "tidemark-committable";
+  static final String THREE_PARTITIONS = "tidemark-3-partitions";
   static final String BASELINE_PREFIX = "baseline-";
   static final String KAFKA_COMMITTING = "kafka-committing";
   static final String JRAFT_BATCHED = "jraft-batched";
@@ -40,7 +41,12 @@ record Contestant(List<?> cluster, List<String> command, String turn) {
                 "--directory=" + plan.directory));
     command.addAll(options);
     List<?> cluster =
-        plan.workload.callsMachine() ? List.of(name, partitions, plan.flush, plan.size) : command;
+        switch (plan.workload) {
+          case THROUGHPUT, READ -> command;
+          // Kafka's flush policy is a setting of the topic, and each turn has a new one.
+          case LATENCY -> List.of(name, plan.workload, plan.size);
+          default -> List.of(name, partitions, plan.flush, plan.size);
+        };
     return new Contestant(cluster, command, String.join(" ", options));
   }
 
@@ -58,7 +64,7 @@ record Contestant(List<?> cluster, List<String> command, String turn) {
     if (plan.turns) {
       command.add("--turns");
     }
-    List<String> load = loadOptions(plan);
+    List<String> load = loadOptions(plan, name.equals(THREE_PARTITIONS) ? 3 : plan.partitions);
     command.addAll(load);
     if (plan.workload.callsMachine()) {
       command.add("--callers=0");
@@ -70,6 +76,10 @@ record Contestant(List<?> cluster, List<String> command, String turn) {
       List<?> cluster = List.of(home, plan.flush, plan.onNodes ? 0 : plan.partitions);
       return new Contestant(cluster, command, String.join(" ", load));
     }
+    if (plan.workload == Plan.Workload.LATENCY) {
+      return new Contestant(
+          List.of(home, plan.workload, plan.flush), command, String.join(" ", load));
+    }
     String source = name.equals(COMMITTABLE) ? "committable" : "plain";
     if (plan.workload == Plan.Workload.READ && !plan.turns) {
       command.add("--source=" + source);
@@ -78,18 +88,21 @@ record Contestant(List<?> cluster, List<String> command, String turn) {
   }
 
   /** Leaves out what the plan does not specify, so that each build uses its own defaults. */
-  private static List<String> loadOptions(Plan plan) {
+  private static List<String> loadOptions(Plan plan, int partitions) {
     List<String> options =
         new ArrayList<>(
             List.of("--size=" + plan.size, "--seconds=" + plan.seconds, "--warmup=" + plan.warmUp));
-    if (plan.partitions > 0) {
-      options.add("--partitions=" + plan.partitions);
+    if (partitions > 0) {
+      options.add("--partitions=" + partitions);
     }
     if (plan.batch > 0) {
       options.add("--batch=" + plan.batch);
     }
     if (plan.rate > 0) {
       options.add("--rate=" + plan.rate);
+    }
+    if (plan.compute > 0) {
+      options.add("--compute=" + plan.compute);
     }
     if (plan.workload.callsMachine()) {
       options.add("--calls=" + plan.workload);
@@ -98,6 +111,10 @@ record Contestant(List<?> cluster, List<String> command, String turn) {
       options.add("--types=" + plan.types);
     } else if (plan.workload == Plan.Workload.READ) {
       options.add("--backlog=" + plan.backlog);
+    } else if (plan.workload == Plan.Workload.LATENCY) {
+      options.add("--linger=" + plan.linger);
+    } else {
+      options.add("--retention=" + Plan.RETENTION_MIB);
     }
     return options;
   }

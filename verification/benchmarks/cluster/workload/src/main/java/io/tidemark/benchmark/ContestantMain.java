@@ -64,11 +64,6 @@ public final class ContestantMain implements Callable<Integer> {
     if (plan.workload == Plan.Workload.READ) {
       return BacklogRun.measure(plan, peer, nodes);
     }
-    Measurement result =
-        plan.onNodes ? Load.runOnNodes(plan, peer, nodes) : Load.run(plan, peer, nodes);
-    if (plan.turns) {
-      peer.deleteRecords(nodes);
-    }
-    return result;
+    return plan.onNodes ? Load.runOnNodes(plan, peer, nodes) : Load.run(plan, peer, nodes);
   }
 }

@@ -1,8 +1,6 @@
 package io.tidemark.benchmark;
 
-import com.sun.management.OperatingSystemMXBean;
 import io.tidemark.bench.callers.CallerLoad;
-import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -14,9 +12,10 @@ import org.HdrHistogram.Histogram;
 
 /**
  * Generates the load for one benchmark run against Kafka, SOFAJRaft or etcd, and measures
- * throughput, latency and CPU time. One thread sends requests to the partitions round-robin, as
- * fast as possible. Afterwards, the number of stored records is compared with the number
- * acknowledged.
+ * throughput, latency and CPU time. One thread sends requests to the partitions round-robin, either
+ * as fast as possible or at a fixed rate. At a fixed rate, latency counts from the scheduled time,
+ * so that a stall also counts for the records that it delays. Afterwards, the number of stored
+ * records is compared with the number acknowledged.
  */
 final class Load {
   private static final long LONGEST_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -29,6 +28,7 @@ final class Load {
   private final Semaphore inFlight;
 
   // Values of System.nanoTime. The measurement includes "from" and excludes "to".
+  private final long start = System.nanoTime();
   private final long from;
   private final long to;
 
@@ -36,27 +36,43 @@ final class Load {
   private final LongAdder acknowledged = new LongAdder();
   private final LongAdder measured = new LongAdder();
   private final ConcurrentHistogram latencies = new ConcurrentHistogram(LONGEST_NANOS, 3);
+  private final ConcurrentHistogram endToEnd = new ConcurrentHistogram(LONGEST_NANOS, 3);
+  private final LongAdder consumed = new LongAdder();
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
 
   private Load(Plan plan, Peer peer) {
     this.plan = plan;
     this.peer = peer;
     inFlight = new Semaphore(plan.inFlight);
-    from = System.nanoTime() + TimeUnit.SECONDS.toNanos(plan.warmUp);
+    from = start + TimeUnit.SECONDS.toNanos(plan.warmUp);
     to = from + TimeUnit.SECONDS.toNanos(plan.seconds);
   }
 
   static Measurement run(Plan plan, Peer peer, Nodes nodes) throws Exception {
+    boolean measuresLatency = plan.workload == Plan.Workload.LATENCY;
+    if (measuresLatency) {
+      peer.replaceTopic(nodes);
+    }
     long storedBefore = peer.stored();
     Load load = new Load(plan, peer);
+    Thread consumer = new Thread(() -> peer.follow(load::received), "consumer");
+    consumer.setDaemon(true);
+    if (measuresLatency) {
+      consumer.start();
+    }
     Thread sender = new Thread(load::send, "sender");
     sender.setDaemon(true);
     sender.start();
     sleepUntil(load.from);
-    Duration cpuBefore = nodes.cpu().plusNanos(cpuNanos());
+    CpuUsage before = CpuUsage.of(nodes);
     sleepUntil(load.to);
-    Duration cpu = nodes.cpu().plusNanos(cpuNanos()).minus(cpuBefore);
+    CpuUsage cpu = CpuUsage.of(nodes).since(before);
     load.awaitAnswers(sender);
+    if (measuresLatency) {
+      nodes.await("the consumer", () -> load.consumed.sum() == load.acknowledged.sum());
+      consumer.interrupt();
+      consumer.join();
+    }
     long records = load.measured.sum();
     if (records == 0) {
       throw new IllegalStateException(
@@ -64,7 +80,8 @@ final class Load {
     }
     long written = plan.workload.queriesMachine() ? 0 : load.acknowledged.sum();
     long lost = written - (peer.stored() - storedBefore);
-    return Measurement.of(plan, records, load.latencies, cpu.toNanos() / 1e9, Math.max(0, lost));
+    Measurement result = Measurement.of(plan, records, load.latencies, cpu, Math.max(0, lost));
+    return measuresLatency ? result.withEndToEnd(load.endToEnd) : result;
   }
 
   /** Like {@link #run}, but the load is generated inside the nodes' processes. */
@@ -72,17 +89,18 @@ final class Load {
     long storedBefore = peer.stored();
     boolean orders = plan.workload == Plan.Workload.ORDERS;
     nodes.callers.prepare(
-        new CallerLoad(orders, plan.types, plan.partitions, plan.inFlight, plan.rate));
+        new CallerLoad(
+            orders, plan.types, plan.partitions, plan.inFlight, plan.rate, /* computeMicros= */ 0));
     nodes.callers.start();
     TimeUnit.SECONDS.sleep(plan.warmUp);
-    Duration cpuBefore = nodes.cpu().plusNanos(cpuNanos());
+    CpuUsage before = CpuUsage.of(nodes);
     long start = System.nanoTime();
     nodes.callers.takeLatencies();
     sleepUntil(start + TimeUnit.SECONDS.toNanos(plan.seconds));
     Histogram latencies = nodes.callers.takeLatencies();
-    Duration cpu = nodes.cpu().plusNanos(cpuNanos()).minus(cpuBefore);
+    CpuUsage cpu = CpuUsage.of(nodes).since(before);
     long lost = nodes.callers.stop() - (peer.stored() - storedBefore);
-    return Measurement.of(plan, latencies.getTotalCount(), latencies, cpu.toNanos() / 1e9, lost);
+    return Measurement.of(plan, latencies.getTotalCount(), latencies, cpu, lost);
   }
 
   private void send() {
@@ -91,13 +109,27 @@ final class Load {
         if (plan.workload.callsMachine()) {
           inFlight.acquire();
         }
-        long sentAt = System.nanoTime();
+        long sentAt = plan.rate == 0 ? System.nanoTime() : scheduledTime(i);
+        sleepUntil(sentAt);
         sent.increment();
         peer.send(i % plan.partitions, failed -> done(sentAt, failed));
       }
     } catch (Exception e) {
       failure.compareAndSet(null, e);
     }
+  }
+
+  private long scheduledTime(long number) {
+    return start + number * TimeUnit.SECONDS.toNanos(1) / plan.rate;
+  }
+
+  /** The topic is new, so a record's offset and partition tell when it was to be sent. */
+  private void received(int partition, long offset) {
+    long sentAt = scheduledTime(offset * plan.partitions + partition);
+    if (isMeasured(sentAt)) {
+      endToEnd.recordValue(Math.min(System.nanoTime() - sentAt, LONGEST_NANOS));
+    }
+    consumed.increment();
   }
 
   private void done(long sentAt, Throwable failed) {
@@ -142,11 +174,5 @@ final class Load {
     for (long left = nanos - System.nanoTime(); left > 0; left = nanos - System.nanoTime()) {
       LockSupport.parkNanos(left);
     }
-  }
-
-  /** Returns the CPU time that this process has used since it started. */
-  static long cpuNanos() {
-    return ((OperatingSystemMXBean) ManagementFactory.getOperatingSystemMXBean())
-        .getProcessCpuTime();
   }
 }

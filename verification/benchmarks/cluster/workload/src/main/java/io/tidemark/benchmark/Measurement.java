@@ -1,6 +1,5 @@
 package io.tidemark.benchmark;
 
-import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Locale;
 import java.util.Map;
@@ -21,8 +20,8 @@ record Measurement(Map<String, Object> fields) {
       Pattern.compile("\"([A-Za-z0-9]+)\"\\s*:\\s*(?:\"([^\"\\\\]*)\"|([-+.0-9eE]+)|(\\w+))");
 
   /** Creates the result of a benchmark that writes records or calls state machines. */
-  static Measurement of(
-      Plan plan, long records, Histogram latencies, double cpuSeconds, long lost) {
+  static Measurement of(Plan plan, long records, Histogram latencies, CpuUsage cpu, long lost) {
+    double cpuSeconds = (cpu.clientNanos() + cpu.allNodesNanos()) / 1e9;
     Map<String, Object> fields = throughputFields(plan, records);
     fields.put("acks", "all");
     if (plan.workload.callsMachine()) {
@@ -34,15 +33,22 @@ record Measurement(Map<String, Object> fields) {
     fields.put("maxMs", latencies.getMaxValue() / 1e6);
     fields.put("cpuSeconds", cpuSeconds);
     fields.put("cpuMicrosPerRecord", cpuSeconds * 1e6 / Math.max(1, records));
+    fields.put("busiestNodeMicrosPerRecord", cpu.busiestNodeNanos() / 1e3 / Math.max(1, records));
     fields.put("lost", lost);
     return new Measurement(fields);
   }
 
-  /** Creates the result of a read benchmark, given the CPU time of the client and of the nodes. */
-  static Measurement ofReading(Plan plan, long records, Duration client, Duration nodes) {
+  /** Returns a copy with the times from the scheduled sends until a consumer had the records. */
+  Measurement withEndToEnd(Histogram latencies) {
+    return with("endToEndp50Ms", latencies.getValueAtPercentile(50) / 1e6)
+        .with("endToEndp99Ms", latencies.getValueAtPercentile(99) / 1e6);
+  }
+
+  /** Creates the result of a read benchmark. */
+  static Measurement ofReading(Plan plan, long records, CpuUsage cpu) {
     Map<String, Object> fields = throughputFields(plan, records);
-    fields.put("clientMicrosPerRecord", client.toNanos() / 1e3 / records);
-    fields.put("nodesMicrosPerRecord", nodes.toNanos() / 1e3 / records);
+    fields.put("clientMicrosPerRecord", cpu.clientNanos() / 1e3 / records);
+    fields.put("nodesMicrosPerRecord", cpu.allNodesNanos() / 1e3 / records);
     return new Measurement(fields);
   }
 

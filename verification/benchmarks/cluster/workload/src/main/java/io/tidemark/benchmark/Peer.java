@@ -30,8 +30,22 @@ public interface Peer extends AutoCloseable {
     throw new UnsupportedOperationException("no consumer for this contestant");
   }
 
-  /** Frees disk space between two runs on the same cluster, if the system supports that. */
-  default void deleteRecords(Nodes nodes) throws Exception {}
+  /** Is told the partition and offset of each record that a consumer receives. */
+  interface RecordListener {
+    void received(int partition, long offset);
+  }
+
+  /** Follows all partitions from their first records, until the thread is interrupted. */
+  default void follow(RecordListener listener) {
+    throw new UnsupportedOperationException("no consumer for this contestant");
+  }
+
+  /**
+   * Replaces the topic with an empty one, and applies the current plan to it and to the producer.
+   */
+  default void replaceTopic(Nodes nodes) throws Exception {
+    throw new UnsupportedOperationException("no topics in this contestant");
+  }
 
   /** How many records the cluster has, asked of the partitions' leaders. */
   long stored() throws Exception;

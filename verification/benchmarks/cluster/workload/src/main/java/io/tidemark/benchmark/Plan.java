@@ -17,6 +17,8 @@ public final class Plan {
   public enum Workload {
     /** Writes records as fast as the cluster accepts them. */
     THROUGHPUT,
+    /** Writes records at a fixed rate, while one consumer reads them. */
+    LATENCY,
     /** A backlog is written, and one consumer reads it again and again. */
     READ,
     /** Each command adds 1 to a replicated counter, and returns the sum. */
@@ -42,10 +44,15 @@ public final class Plan {
     /** Returns the other systems that can run this workload. The first is the default. */
     List<String> peers() {
       return switch (this) {
-        case THROUGHPUT -> List.of("kafka");
+        case THROUGHPUT, LATENCY -> List.of("kafka");
         case READ -> List.of("kafka", Contestant.KAFKA_COMMITTING);
-        case COMMANDS, ORDERS ->
-            List.of("jraft", Contestant.JRAFT_BATCHED, Contestant.JRAFT_GROUPS);
+        case COMMANDS -> List.of("jraft", Contestant.JRAFT_BATCHED, Contestant.JRAFT_GROUPS);
+        case ORDERS ->
+            List.of(
+                "jraft",
+                Contestant.JRAFT_BATCHED,
+                Contestant.JRAFT_GROUPS,
+                Contestant.THREE_PARTITIONS);
         case QUERIES -> List.of("jraft");
         case PUTS, GETS -> List.of("etcd");
       };
@@ -79,6 +86,16 @@ public final class Plan {
   /** Topics have no default number of partitions, so the benchmark chooses one. */
   private static final int TOPIC_PARTITIONS = 8;
 
+  /** A little more than 10,000 records in five seconds, so that a p99 rests on 100 of them. */
+  private static final int LATENCY_RATE = 2_100;
+
+  /**
+   * How much of each partition both systems keep while their throughput is measured. Their logs
+   * then reuse the same memory pages. A virtual machine pays several times as much for a page that
+   * its hypervisor has yet to provide, which would cost the faster system more.
+   */
+  public static final int RETENTION_MIB = 32;
+
   /** The number of counters or map keys, which the requests use round-robin. */
   public static final int KEYS = 1_000;
 
@@ -104,6 +121,18 @@ public final class Plan {
       description = "The producers' batch size in bytes; default: that of each system")
   public int batch;
 
+  @Option(
+      names = "--linger",
+      description =
+          "For latency: the producers' linger in ms; default: ${DEFAULT-VALUE}, as in both systems")
+  public int linger = 5;
+
+  @Option(
+      names = "--compute",
+      description =
+          "Microseconds that Tidemark's handler computes for each order; default: ${DEFAULT-VALUE}")
+  public int compute;
+
   @Option(names = "--flush", description = "${COMPLETION-CANDIDATES}; default: ${DEFAULT-VALUE}")
   public Flush flush = Flush.EACH_COMMIT;
 
@@ -115,7 +144,8 @@ public final class Plan {
 
   @Option(
       names = "--rate",
-      description = "Requests per second of the callers on the nodes; default: no limit")
+      description =
+          "Requests per second; default: 2100 for latency, and no limit for callers on the nodes")
   public int rate;
 
   @Option(
@@ -172,8 +202,14 @@ public final class Plan {
     if (onNodes && workload != Workload.COMMANDS && workload != Workload.ORDERS) {
       throw new IllegalArgumentException("--on-nodes works only with commands and orders");
     }
-    if (!onNodes && (types > 1 || rate > 0)) {
-      throw new IllegalArgumentException("--types and --rate need callers on the nodes");
+    if (!onNodes && types > 1) {
+      throw new IllegalArgumentException("--types needs callers on the nodes");
+    }
+    if (workload == Workload.LATENCY) {
+      rate = rate == 0 ? LATENCY_RATE : rate;
+    } else if (!onNodes && rate > 0) {
+      throw new IllegalArgumentException(
+          "--rate works only with latency, or with callers on the nodes");
     }
     if (workload.peers().contains("etcd") && flush != Flush.EACH_COMMIT) {
       throw new IllegalArgumentException("etcd always flushes: remove --flush");
@@ -183,6 +219,8 @@ public final class Plan {
     requireWithin("--partitions", partitions, 0, 1024);
     requireWithin("--types", types, 1, 20);
     requireWithin("--batch", batch, 0, 1 << 20);
+    requireWithin("--linger", linger, 0, 10_000);
+    requireWithin("--compute", compute, 0, workload == Workload.ORDERS ? 100_000 : 0);
     requireWithin("--seconds", seconds, 1, 3600);
     requireWithin("--warmup", warmUp, 0, 3600);
     requireWithin("--rate", rate, 0, 1_000_000);
@@ -206,6 +244,7 @@ public final class Plan {
         "--size=" + size,
         "--partitions=" + peerPartitions,
         "--batch=" + batch,
+        "--linger=" + linger,
         "--flush=" + flush,
         "--seconds=" + seconds,
         "--warmup=" + warmUp,

@@ -8,6 +8,9 @@ import java.util.Locale;
  *
  * @param partitions of the topic; 0 for state machines, for which each system has its own number
  * @param rate requests per second; 0 for as many as possible
+ * @param linger the producers' linger in ms; 0 unless the latency of the log is measured
+ * @param computeMicros the extra CPU time of each order's handler
+ * @param roundTripMs the delay that was added to the loopback interface
  * @param tuning the settings that differ from the defaults; empty if there are none
  */
 record Setup(
@@ -17,6 +20,9 @@ record Setup(
     int inFlight,
     int rate,
     int types,
+    int linger,
+    int computeMicros,
+    int roundTripMs,
     String flush,
     boolean onNodes,
     String tuning) {
@@ -29,8 +35,18 @@ record Setup(
         (int) run.number("inFlight", 0),
         (int) run.number("rate"),
         (int) run.number("types"),
+        workload == Plan.Workload.LATENCY ? (int) run.number("linger") : 0,
+        (int) run.number("computeMicros", 0),
+        (int) run.number("roundTripMs", 0),
         run.text("flush"),
         run.text("callers").equals("nodes"),
         run.text("tuning"));
+  }
+
+  /** Returns what was measured at a fixed rate, such as "log, flushed, linger 5 ms". */
+  String describeLatencyWorkload() {
+    return workload == Plan.Workload.LATENCY
+        ? "log, %s, linger %s ms".formatted(flush.equals("os") ? "not flushed" : "flushed", linger)
+        : "state machines";
   }
 }

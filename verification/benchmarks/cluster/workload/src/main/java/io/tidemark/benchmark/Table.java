@@ -16,10 +16,11 @@ import java.util.stream.Stream;
  */
 public final class Table {
   private static final String KAFKA = "kafka";
+  private static final String BUSIEST_NODE = "busiestNodeMicrosPerRecord";
   private static final String CALLS =
       "| in flight | partitions | flush | contestant | runs | %s/s | p50, ms | p99, ms | µs of CPU a call"
-          + " | Tidemark to it | its CPU time to it | its p99 to it |\n"
-          + "|--:|--:|---|---|--:|--:|--:|--:|--:|--:|--:|--:|\n";
+          + " | of the busiest node | Tidemark to it | its CPU time to it | its p99 to it |\n"
+          + "|--:|--:|---|---|--:|--:|--:|--:|--:|--:|--:|--:|--:|\n";
 
   private Table() {}
 
@@ -40,6 +41,11 @@ public final class Table {
             "throughput",
             "| size | partitions | flush | contestant | runs | records/s | MB/s | µs of CPU a record"
                 + " | Tidemark to it |\n|--:|--:|---|---|--:|--:|--:|--:|--:|\n")
+        + part(
+            measurements,
+            "latency",
+            "| round trip, ms | workload | contestant | runs | p50, ms | p99, ms | end to end: p50 | p99"
+                + " | Tidemark's p50 to it | its p99 to it |\n|--:|---|---|--:|--:|--:|--:|--:|--:|--:|\n")
         + part(
             measurements,
             "read",
@@ -81,7 +87,7 @@ public final class Table {
     if (setup.workload().callsMachine()) {
       return String.format(
           Locale.ROOT,
-          "| %,d | %d | %s | %s | %d | %s | %s | %s | %s | %s | %s | %s |%n",
+          "| %,d | %d | %s | %s | %d | %s | %s | %s | %s | %s | %s | %s | %s |%n",
           setup.inFlight(),
           (int) runs.get(0).number("partitions"),
           setup.flush(),
@@ -91,9 +97,24 @@ public final class Table {
           cell(runs, "p50Ms"),
           cell(runs, "p99Ms"),
           cell(runs, "cpuMicrosPerRecord"),
+          runs.get(0).fields().containsKey(BUSIEST_NODE) ? cell(runs, BUSIEST_NODE) : "",
           ratio(tidemark, runs, "recordsPerSecond"),
           ratio(tidemark, runs, "cpuMicrosPerRecord"),
           ratio(tidemark, runs, "p99Ms"));
+    }
+    if (setup.workload() == Plan.Workload.LATENCY) {
+      return "| %s | %s | %s | %s | %s | %s | %s | %s | %s | %s |%n"
+          .formatted(
+              setup.roundTripMs(),
+              setup.describeLatencyWorkload(),
+              name,
+              runs.size(),
+              cell(runs, "p50Ms"),
+              cell(runs, "p99Ms"),
+              cell(runs, "endToEndp50Ms"),
+              cell(runs, "endToEndp99Ms"),
+              ratio(tidemark, runs, "p50Ms"),
+              ratio(tidemark, runs, "p99Ms"));
     }
     String start =
         String.format(

@@ -19,12 +19,15 @@ import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.ListOffsetsResult.ListOffsetsResultInfo;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.OffsetSpec;
+import org.apache.kafka.clients.consumer.KafkaConsumer;
 import org.apache.kafka.clients.producer.KafkaProducer;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.TopicPartitionInfo;
 import org.apache.kafka.common.Uuid;
+import org.apache.kafka.common.errors.InterruptException;
 import org.apache.kafka.common.serialization.ByteArraySerializer;
+import org.apache.kafka.common.serialization.ByteBufferDeserializer;
 
 /**
  * Starts a Kafka cluster and acts as its client, so that Kafka can be compared with Tidemark under
@@ -32,11 +35,14 @@ import org.apache.kafka.common.serialization.ByteArraySerializer;
  * idempotent and uses {@code acks=all}.
  */
 final class KafkaPeer implements Peer {
+  /** Retention deletes whole segments, so they are as large as Tidemark's. */
+  private static final int SEGMENT_BYTES = 64 << 20;
+
   private final Plan plan;
   private final String servers;
   private final Admin admin;
-  private final KafkaProducer<byte[], byte[]> producer;
   private final byte[] value;
+  private KafkaProducer<byte[], byte[]> producer;
   private int topics;
   private volatile String topic;
 
@@ -52,9 +58,7 @@ final class KafkaPeer implements Peer {
                 5000,
                 "request.timeout.ms",
                 5000));
-    producer =
-        new KafkaProducer<>(
-            settings(plan, servers), new ByteArraySerializer(), new ByteArraySerializer());
+    producer = newProducer();
     // The value cannot be compressed, and is the same in every run.
     value = new byte[plan.size];
     new Random(plan.size).nextBytes(value);
@@ -91,6 +95,8 @@ final class KafkaPeer implements Peer {
         log.dirs=%s
         auto.create.topics.enable=false
         log.segment.delete.delay.ms=100
+        log.initial.task.delay.ms=100
+        log.retention.check.interval.ms=200
         """
             .formatted(
                 node + 1,
@@ -112,6 +118,10 @@ final class KafkaPeer implements Peer {
     if (plan.flush == Plan.Flush.EACH_COMMIT) {
       settings.put("flush.messages", "1");
     }
+    if (plan.workload == Plan.Workload.THROUGHPUT) {
+      settings.put("retention.bytes", String.valueOf(Plan.RETENTION_MIB << 20));
+      settings.put("segment.bytes", String.valueOf(SEGMENT_BYTES));
+    }
     topic = "records-" + ++topics;
     NewTopic next = new NewTopic(topic, plan.partitions, (short) Nodes.COUNT).configs(settings);
     admin.createTopics(List.of(next)).all().get();
@@ -119,9 +129,11 @@ final class KafkaPeer implements Peer {
   }
 
   @Override
-  public void deleteRecords(Nodes nodes) throws Exception {
+  public void replaceTopic(Nodes nodes) throws Exception {
+    producer.close();
     admin.deleteTopics(List.of(topic)).all().get();
     createTopic(nodes);
+    producer = newProducer();
   }
 
   private static boolean isInSync(TopicPartitionInfo partition) {
@@ -134,13 +146,14 @@ final class KafkaPeer implements Peer {
     return found.stream().filter(KafkaPeer::isInSync).count() == plan.partitions;
   }
 
-  private static Map<String, Object> settings(Plan plan, String servers) {
+  private KafkaProducer<byte[], byte[]> newProducer() {
     // By default, Kafka's producer is idempotent and uses acks=all.
-    Map<String, Object> settings = new HashMap<>(Map.of("bootstrap.servers", servers));
+    Map<String, Object> settings =
+        new HashMap<>(Map.of("bootstrap.servers", servers, "linger.ms", plan.linger));
     if (plan.batch > 0) {
       settings.put("batch.size", plan.batch);
     }
-    return settings;
+    return new KafkaProducer<>(settings, new ByteArraySerializer(), new ByteArraySerializer());
   }
 
   @Override
@@ -153,6 +166,26 @@ final class KafkaPeer implements Peer {
   @Override
   public void read(long records, Runnable read) {
     new KafkaBacklogReader(servers, partitions(), plan.commits).read(records, read);
+  }
+
+  @Override
+  public void follow(RecordListener listener) {
+    Map<String, Object> settings = Map.of("bootstrap.servers", servers);
+    try (var consumer =
+        new KafkaConsumer<>(settings, new ByteBufferDeserializer(), new ByteBufferDeserializer())) {
+      consumer.assign(partitions());
+      partitions().forEach(partition -> consumer.seek(partition, 0));
+      try {
+        while (true) {
+          consumer
+              .poll(Duration.ofSeconds(1))
+              .forEach(record -> listener.received(record.partition(), record.offset()));
+        }
+      } catch (InterruptException stopped) {
+        // Clear the interrupt flag, or the consumer cannot close its connections gracefully.
+        Thread.interrupted();
+      }
+    }
   }
 
   private List<TopicPartition> partitions() {
