@@ -100,10 +100,10 @@ class SettingsValidationTest {
   void an_invalid_partition_count_of_an_additional_journal_is_rejected() {
     Config config =
         configWith(
-            "tenants.first = ${tidemark.entities.journal} { journal-name = first, partitions = 5 }");
+            "tenants.first = ${tidemark.entities.journal} { journal-name = first, partitions = 0 }");
 
     assertThatThrownBy(() -> Tidemark.checkSettings(config))
-        .hasMessage("tenants.first.partitions is 5; allowed: one of 1, 2, 4, 8, 16");
+        .hasMessage("tenants.first.partitions is 0; allowed: 1 to 16");
   }
 
   @Test

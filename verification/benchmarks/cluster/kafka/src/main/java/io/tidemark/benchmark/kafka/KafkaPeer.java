@@ -126,6 +126,8 @@ final class KafkaPeer implements Peer {
     NewTopic next = new NewTopic(topic, plan.partitions, (short) Nodes.COUNT).configs(settings);
     admin.createTopics(List.of(next)).all().get();
     nodes.await("all replicas in sync", this::areAllReplicasInSync);
+    // The admin client's next request may go to a broker that has yet to learn of the topic.
+    nodes.await("the leaders", () -> stored() == 0);
   }
 
   @Override
