@@ -90,7 +90,8 @@ public final class ThroughputCommand implements Callable<Integer> {
         parameters,
         List.of(),
         bench -> {
-          String retention = retentionMib == 0 ? "unlimited" : retentionMib + " MiB";
+          String retention =
+              retentionMib == 0 ? "unlimited" : String.valueOf((long) retentionMib << 20);
           bench.createTopic(TOPIC, load.partitions(), Map.of("retention-bytes", retention));
           AckRecorder tally = new AckRecorder(load.partitions());
           return turns.of(cluster, parameters, running -> measure(running, tally)).run(bench);
