@@ -23,7 +23,10 @@ class DocDependenciesTest {
           throws IOException {
     List<List<String>> projects = new ArrayList<>();
     for (Path pom : projects()) {
-      projects.add(dependencies(Files.readString(pom)));
+      String xml = Files.readString(pom);
+      projects.add(dependencies(xml));
+      // The tutorial lets its reader turn a test dependency into an ordinary one.
+      projects.add(dependencies(xml.replace("<scope>test</scope>", "")));
     }
     List<String> unbuilt = new ArrayList<>();
     int blocks = 0;

@@ -160,7 +160,7 @@ class MachinesTest {
     await(map.remove("b/3"));
 
     assertEquals(List.of("b/", "b/10", "b/2"), all(map.keys("b/")));
-    assertEquals(3, await(TIDEMARK.client().describeTopic(map.topic())).partitions().size());
+    assertEquals(1, await(TIDEMARK.client().describeTopic(map.topic())).partitions().size());
   }
 
   @Test
