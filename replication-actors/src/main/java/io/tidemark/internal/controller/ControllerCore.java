@@ -223,6 +223,13 @@ public final class ControllerCore {
     return active != null && active.isReadyToContinue();
   }
 
+  /**
+   * Returns whether a decision would have to wait for a large change, instead of being appended.
+   */
+  public boolean isPostponing() {
+    return active != null && active.isPostponing();
+  }
+
   /** Returns the maximum number of records in a batch of the metadata log. */
   public int maxBatchRecords() {
     return settings.maxBatchRecords();

@@ -44,6 +44,13 @@ final class UnfinishedChange {
     return !steps.isEmpty();
   }
 
+  /**
+   * Returns whether steps or earlier requests are waiting, so that a new decision must wait too.
+   */
+  boolean isPostponing() {
+    return exists() || !postponed.isEmpty();
+  }
+
   /** Keeps the steps that did not fit into a batch, which ends at this offset. */
   void keepSteps(List<Step> remaining, long batchEndOffset) {
     if (exists()) {
@@ -62,7 +69,7 @@ final class UnfinishedChange {
 
   /** Returns whether steps or postponed requests are waiting, and the last batch is committed. */
   boolean isReadyToContinue(long highWatermark) {
-    return (exists() || !postponed.isEmpty()) && highWatermark >= endOffset;
+    return isPostponing() && highWatermark >= endOffset;
   }
 
   void holdReply(Reply heldReply) {
@@ -86,7 +93,7 @@ final class UnfinishedChange {
             || (input instanceof RequestReceived received
                 && !(received.request() instanceof Heartbeat)
                 && !(received.request() instanceof ConfirmSession));
-    return mayChangePartitions && (exists() || !postponed.isEmpty());
+    return mayChangePartitions && isPostponing();
   }
 
   /** Queues a request, or returns false if too many are waiting. */

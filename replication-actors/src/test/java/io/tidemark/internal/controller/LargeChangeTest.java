@@ -10,11 +10,13 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.BrokerDied;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmSession;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.Heartbeat;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.controller.ControllerResponse.HeartbeatAnswered;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -230,5 +232,48 @@ class LargeChangeTest {
         .map(controller::errorOf)
         .containsOnly(ErrorCode.INVALID_REPLICATION_FACTOR);
     assertThat(controller.errorOf(topic)).isEqualTo(ErrorCode.NONE);
+  }
+
+  @Test
+  void a_paused_process_gets_no_lease_while_one_with_another_directory_replaces_it() {
+    controller.withAkkaClusterOf(1, 2, 3).run(3 * SECOND, 1, 2, 3);
+    UUID paused = controller.image.requireBroker(1).incarnation();
+    // The session expires between two ticks, so the broker is not fenced yet.
+    controller.run(19 * SECOND / 10, 2, 3);
+    controller.now += 15 * SECOND / 100;
+    controller.holdCommits();
+
+    controller.submit(ControllerFixture.registration(1, 2, true, 99));
+    long lease = controller.submit(new ConfirmSession(1, paused));
+    controller.commitAll();
+
+    assertThat(controller.image.requireBroker(1).incarnation()).isNotEqualTo(paused);
+    assertThat(controller.responses.get(lease).error()).isEqualTo(ErrorCode.STALE_BROKER_EPOCH);
+  }
+
+  @Test
+  void a_fenced_broker_leaves_all_partitions_even_if_a_later_step_throws() {
+    List<Throwable> faults = new ArrayList<>();
+    controller.onFault = faults::add;
+    String oversizedRack = "x".repeat(200_000);
+    // With a batch that is not full, the rollback also takes back some elections.
+    controller.request(new CreateTopic(controller.newTopicId(), "d", 200, 3, Map.of()));
+
+    controller.request(
+        BrokerFixtures.registration(
+            1,
+            new UUID(1, 2),
+            new UUID(1, 0),
+            null,
+            "host1:1",
+            0,
+            oversizedRack,
+            1 << 20,
+            false,
+            List.of()));
+    controller.run(SECOND, 2, 3);
+
+    assertThat(faults).hasSize(1);
+    assertThat(countInSyncReplicasOf(1)).isZero();
   }
 }

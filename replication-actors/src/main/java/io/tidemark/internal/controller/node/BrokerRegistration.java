@@ -205,6 +205,11 @@ public final class BrokerRegistration {
       sessions.recordStatusChange(id, changes.image().nextOffset());
     }
     boolean hasOtherDirectory = !previous.directoryId().equals(request.directoryId());
+    if (hasOtherDirectory && !previous.revoked()) {
+      // The previous process may only have paused. It must not renew its lease before the last
+      // batch replaces it, because the new process gets one at once.
+      changes.add(new MetadataRecord.LeaseRevoked(id, previous.epoch()));
+    }
     Set<PartitionId> missingLogs = new HashSet<>(request.lost());
     Loss lossOfRestart = request.clean() ? Loss.NOTHING : Loss.UNFLUSHED_WRITES;
     for (PartitionId partition : changes.image().partitionsOn(id)) {

@@ -48,6 +48,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -574,5 +575,31 @@ class ControllerReplicaCoreTest {
     flush();
 
     assertEquals(applied, disk.state().snapshot().endOffset());
+  }
+
+  @Test
+  void the_voters_cannot_be_changed_while_the_controller_postpones_its_decisions() {
+    requestLeaseAsLeaderOfThreeVoters();
+    for (int id : List.of(2, 3)) {
+      var registered = (ControllerResponse.BrokerRegistered) committed(registrationOf(id));
+      committed(
+          new Heartbeat(
+              id,
+              registered.brokerEpoch(),
+              disk.state().endOffset(),
+              /* wantFence= */ false,
+              /* wantShutdown= */ false,
+              List.of(),
+              ClockReading.NONE));
+    }
+    committed(new ControllerRequest.CreateTopic(new UUID(9, 9), "large", 1_000, 3, Map.of()));
+    core.handleRequest(registrationOfNextProcess(3), response -> {});
+
+    assertEquals(ErrorCode.REQUEST_TIMED_OUT, errorOf(new RemoveVoter(3)));
+    assertEquals(3, quorum.voters().size());
+  }
+
+  private static ControllerRequest registrationOfNextProcess(int id) {
+    return BrokerFixtures.registration(id, new UUID(id, 1), new UUID(id, 0), "host" + id + ":1");
   }
 }
