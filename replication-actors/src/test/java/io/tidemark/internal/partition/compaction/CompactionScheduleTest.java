@@ -133,13 +133,13 @@ class CompactionScheduleTest {
   @Tag("long")
   void an_internal_topic_is_compacted_again_only_after_many_new_bytes_or_a_pause() {
     partition = CompactedPartition.ofInternalTopic(DEFAULT, TINY_BUFFERS);
-    writeMegabytes(60);
+    writeMegabytes(260);
     assertEquals(1, partition.status(1).passes());
 
     writeMegabytes(15);
     assertEquals(2, partition.status(1).passes());
 
-    partition.advanceMs(10_000);
+    partition.advanceMs(40_000);
     assertEquals(3, partition.status(1).passes());
   }
 

@@ -283,6 +283,11 @@ class MachineScenariosTest {
           sim.network.setLatency(1, 2, 10 * MS);
           sim.network.setLatency(1, 3, 10 * MS);
         });
+    // Appends overlap only if their usual duration is that of the network, which the first one,
+    // during the cluster's start, need not have shown.
+    for (int i = 0; i < 20; i++) {
+      await(client.append("other"));
+    }
     sim.network.hold(ProduceRequest.class::isInstance);
     List<Call> calls = new ArrayList<>();
     while (calls.size() < 3) {

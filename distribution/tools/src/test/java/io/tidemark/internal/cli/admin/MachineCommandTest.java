@@ -149,7 +149,9 @@ class MachineCommandTest {
                       throw new IllegalStateException("cannot charge " + effect.machineId());
                     })
                 .onEvent(Charged.class, (count, it) -> count + 1)
-                .withList("all", count -> true));
+                .withList("all", count -> true)
+                // No single partition then has more parked timers than its leader lists.
+                .withPartitions(3));
     List<String> ids = IntStream.range(1_000, 2_100).mapToObj(it -> "i" + it).toList();
     ids.stream().map(id -> invoices.refFor(id).ask(new Plan(0))).toList().forEach(it -> join(it));
 
