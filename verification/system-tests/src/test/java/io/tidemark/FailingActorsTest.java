@@ -62,6 +62,7 @@ class FailingActorsTest {
         "tidemark-replicas",
         "tidemark-join",
         "tidemark-artery-monitor",
+        "tidemark-stand-in-coordinators",
         "tidemark-history");
   }
 
