@@ -59,6 +59,12 @@ class DispatchTest {
               "refused: ControllerReplicaCore gives them to the quorum, or to the backups",
               "RunBackupTask AddVoter ConfirmMetadataOffset DescribeQuorum RemoveVoter ResignController"),
           new Exemption(
+              "BrokerLifecycle ControllerResponse",
+              "the others are errors, or answer no request of a broker's lifecycle",
+              "AclsListed BackupTaskState BackupsDescribed Failed LevelRaised PartitionAltered"
+                  + " PartitionsAltered ProducerIdGiven QuorumDescribed SessionConfirmed TopicConfigs"
+                  + " TopicCreated"),
+          new Exemption(
               "BrokerActor BrokerEffect",
               "LogFileEffectExecutor does the others",
               "DeleteQuarantined EraseLog FetchRange RepairLog QuarantineLog SupplyRange"
@@ -111,7 +117,7 @@ class DispatchTest {
                   + " CreateInternalTopic CreatePartitions CreateTopic DeleteTopic DescribeBackups"
                   + " DescribeQuorum DescribeTopicConfigs DrainBroker ElectLeader FinishRestore"
                   + " HostState InitProducerId ListAcls RaiseLevel RegisterBroker"
-                  + " RemoveMachineType RemoveVoter ReportDisk ReportReplicas ResignController"
+                  + " RemoveMachineType RemoveVoter ReportDisk ReportLostLogs ReportReplicas ResignController"
                   + " RevokeLease RunBackupTask StepAside UnpinTopic UnregisterBroker"),
           new Exemption(
               "EntityStream JournalRecord",
@@ -232,7 +238,7 @@ class DispatchTest {
                   + " DeleteTopic DescribeTopicConfigs DrainBroker ElectLeader Heartbeat"
                   + " InitProducerId ListAcls ReportReplicas RevokeLease"
                   + " AddClusterMember ClaimRecognition RemoveClusterMembers"
-                  + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk StepAside UnpinTopic HostState RemoveMachineType"),
+                  + " DescribeBackups FinishRestore RaiseLevel ActivateBroker AlterSettings ReportDisk ReportLostLogs StepAside UnpinTopic HostState RemoveMachineType"),
           new Exemption(
               "StateTopicGuard ControllerRequest",
               "the others are no topic requests, or concern only replicas",
@@ -240,7 +246,7 @@ class DispatchTest {
                   + " AlterPartitions AlterSettings BrokerDied ConfirmForeignEpoch ConfirmMetadataOffset ConfirmSession CreateInternalTopic"
                   + " DescribeBackups DescribeQuorum DescribeTopicConfigs DrainBroker ElectLeader"
                   + " FinishRestore Heartbeat HostState InitProducerId ListAcls RaiseLevel"
-                  + " RegisterBroker RemoveMachineType RemoveVoter ReportDisk ReportReplicas"
+                  + " RegisterBroker RemoveMachineType RemoveVoter ReportDisk ReportLostLogs ReportReplicas"
                   + " ResignController RevokeLease RunBackupTask StepAside UnpinTopic"
                   + " AddClusterMember ClaimRecognition RemoveClusterMembers"
                   + " UnregisterBroker"),

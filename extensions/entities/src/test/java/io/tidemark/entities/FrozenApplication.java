@@ -101,8 +101,9 @@ final class FrozenApplication {
             Tidemark.get(node).client(), Serializer.string(), Serializer.string());
     Machines machines = Machines.get(node);
     texts = machines.init(type());
-    values = ReplicatedMap.of(machines, "values", Values.class);
-    tokens = ReplicatedMap.of(machines, "tokens", Long.class);
+    // The frozen maps have three partitions.
+    values = ReplicatedMap.of(machines, "values", 3, Values.class, List.of());
+    tokens = ReplicatedMap.of(machines, "tokens", 3, Long.class, List.of());
   }
 
   private MachineType<Append, String> type() {

@@ -64,7 +64,7 @@ class MessageSizeTest {
   private static final ActorTestKit KIT = ActorTestKit.create();
 
   /** The room for a message's body. Artery's header with the actors' paths takes the rest. */
-  private static final int MAX_BYTES = ArterySettings.MIN_FRAME_BYTES - 2_048;
+  private static final int MAX_BYTES = WireSerializer.MIN_FRAME_BYTES - 2_048;
 
   /** During a reassignment, a partition has its old and its new replicas. */
   private static final int MAX_REPLICAS = 2 * NewPartitions.MAX_REPLICATION_FACTOR;

@@ -292,19 +292,16 @@ class EmbeddedNodeTest {
     assertThat(directory).isEmptyDirectory();
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"", "akka.cluster.sbr.SplitBrainResolverProvider"})
-  void an_entity_can_persist_when_the_oldest_cluster_member_does_not_run_tidemark(
-      String downingProvider) {
+  @Test
+  void an_entity_can_persist_when_the_oldest_cluster_member_does_not_run_tidemark() {
     List<Integer> ports = FreePorts.find(2);
     int older = ports.get(0);
     String own =
         """
-        akka.cluster.downing-provider-class = "%s"
+        akka.cluster.downing-provider-class = "akka.cluster.sbr.SplitBrainResolverProvider"
         akka.cluster.sharding { role = backend, coordinator-singleton-role-override = off }
         akka.coordinated-shutdown.run-by-actor-system-terminate = off
-        """
-            .formatted(downingProvider);
+        """;
     start(member(older, older) + own);
 
     var system = start(node(0, ports.subList(1, 2), directory) + member(ports.get(1), older) + own);

@@ -11,12 +11,6 @@ import java.util.stream.Stream;
  * because a message may have to fall back to Artery.
  */
 public final class ArterySettings {
-  /**
-   * The smallest frame size with which a node starts, which is Akka's default. Every message whose
-   * size depends on the size of the cluster must fit into such a frame.
-   */
-  public static final int MIN_FRAME_BYTES = 256 << 10;
-
   static final String ARTERY_PORT = "tidemark.ports.artery";
   private static final String BIND_HOST = "akka.remote.artery.bind.hostname";
   private static final String MAX_FRAME_SIZE = "akka.remote.artery.advanced.maximum-frame-size";

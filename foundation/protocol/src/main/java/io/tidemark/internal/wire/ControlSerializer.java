@@ -17,7 +17,6 @@ import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.StdScalarSerializer;
 import com.fasterxml.jackson.dataformat.cbor.CBORGenerator;
 import com.fasterxml.jackson.dataformat.cbor.databind.CBORMapper;
-import io.tidemark.internal.channel.ArterySettings;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.protocol.codec.JacksonVersion;
@@ -59,7 +58,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
   private static final byte COMPRESSED_MARKER = (byte) 0xfe;
 
   private static final int MAX_UNCOMPRESSED_BYTES =
-      ArterySettings.MIN_FRAME_BYTES - WireSerializer.OVERHEAD_BYTES;
+      WireSerializer.MIN_FRAME_BYTES - WireSerializer.OVERHEAD_BYTES;
 
   /** The largest body that is compressed, which limits what a receiver may have to inflate. */
   private static final int MAX_INFLATED_BYTES = 2 << 20;

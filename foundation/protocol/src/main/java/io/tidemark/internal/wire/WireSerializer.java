@@ -25,6 +25,12 @@ public final class WireSerializer extends SerializerWithStringManifest
    */
   public static final int OVERHEAD_BYTES = 4_096;
 
+  /**
+   * The smallest frame size with which a node starts, which is Akka's default. Every message whose
+   * size depends on the size of the cluster must fit into such a frame.
+   */
+  public static final int MIN_FRAME_BYTES = 256 << 10;
+
   /** Encodes refs as text. */
   private static final class ActorPathCodec implements DataMessageCodec.ActorRefCodec {
     private final ActorRefResolver resolver;
