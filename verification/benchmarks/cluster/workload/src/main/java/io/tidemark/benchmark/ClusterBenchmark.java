@@ -146,7 +146,7 @@ public final class ClusterBenchmark implements Callable<Integer> {
     Files.createDirectories(plan.directory);
     Files.createDirectories(results.toAbsolutePath().getParent());
     try (NetworkDelay delay = new NetworkDelay(roundTripMs)) {
-      System.out.printf(Locale.ROOT, "round trip: %.2f ms%n", NetworkDelay.measureRoundTripMs());
+      System.out.printf(Locale.ROOT, "round trip: %.2f ms%n", delay.measureRoundTripMs());
       String table = Table.of(measureRounds(contestants));
       System.out.println();
       System.out.print(table);

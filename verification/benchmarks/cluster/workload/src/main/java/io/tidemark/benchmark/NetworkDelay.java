@@ -43,7 +43,7 @@ final class NetworkDelay implements AutoCloseable {
   }
 
   /** Returns the median time to open a TCP connection, which takes one round trip. */
-  static double measureRoundTripMs() throws IOException {
+  double measureRoundTripMs() throws IOException {
     List<Double> times = new ArrayList<>();
     try (ServerSocket server = new ServerSocket(0, PROBES, InetAddress.getLoopbackAddress())) {
       for (int i = 0; i < PROBES; i++) {
