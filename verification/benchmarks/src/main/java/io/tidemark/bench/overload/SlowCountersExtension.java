@@ -48,12 +48,12 @@ public final class SlowCountersExtension extends AbstractExtensionId<Extension> 
   private static final String NAME = "slow";
   private static final long WORK_NANOS = 1_000L * Integer.getInteger(WORK, 0);
 
-  /** A call through sharding takes far more processor time, which must not become the limit. */
+  /** A call through sharding takes far more CPU time, which must not become the limit. */
   private static final int ENTITY_FACTOR = 4;
 
   /**
-   * On busy processors a thread wakes up late. The next handlers make up for that, or the capacity
-   * would depend on what else runs on the machine.
+   * On busy CPUs a thread wakes up late. The next handlers make up for that, or the capacity would
+   * depend on what else runs on the host.
    */
   private static final AtomicLong OVERSLEPT = new AtomicLong();
 
