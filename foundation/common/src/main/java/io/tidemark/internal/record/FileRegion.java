@@ -8,6 +8,9 @@ import java.util.List;
  * Refers to an immutable range of bytes in a log's file, so that a fetch response can be sent from
  * the page cache to a socket without copying it through the heap.
  *
+ * <p>The kernel sends the bytes unchecked, so the node verifies their checksums before it creates a
+ * region. A corrupt file then starts a repair instead of failing the consumer.
+ *
  * <p>A region does not keep its file open, so a slow consumer cannot prevent deleted files from
  * freeing their space. Its transfer fails instead.
  */

@@ -16,6 +16,9 @@ import scala.collection.immutable.List$;
  * for the application's messages or serializers there, and may overtake other messages.
  * Thread-safe.
  *
+ * <p>Heartbeats and lease renewals use this stream instead of a connection of their own, which
+ * would keep renewing a node's lease while Akka could not reach that node.
+ *
  * <p>Akka quarantines a node when this stream's queue is full. So use it only for messages whose
  * number does not grow with the load. Messages to a node that is unreachable or has not joined
  * could fill the queue, so they take the ordinary stream.

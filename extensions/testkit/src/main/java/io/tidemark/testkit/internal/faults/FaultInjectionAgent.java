@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * The Java agent that lets a test inject faults into a node running in another JVM.
  *
+ * <p>Unlike mounts and packet filters, an agent needs no root privileges. Akka's test transport
+ * would disable Tidemark's own connections, and a proxy would accept connections for a dead node,
+ * although nodes detect a crash by a refused connection.
+ *
  * <p>At startup, it installs {@link FaultHookTransformer}, which inserts hooks into disk, network
  * and clock calls. It then polls the file in which the test's {@link NodeFaults} lists the active
  * faults, and passes the faults to those hooks ({@link FaultHooks}). It also responds to the test's

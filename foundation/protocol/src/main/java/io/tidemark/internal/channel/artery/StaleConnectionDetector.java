@@ -18,6 +18,9 @@ import java.util.Set;
  * Linux. If another pod has inherited the IP address, it keeps writing forever. Meanwhile, the
  * peer's replacement gets no response.
  *
+ * <p>TCP keepalive does not help, because it probes only idle connections, and Java cannot set
+ * {@code TCP_USER_TIMEOUT}.
+ *
  * <p>Silence alone is no reason to close a connection, because the peer may only be paused, and the
  * application's messages in that connection would be lost. A connection is stale if a new process
  * has introduced itself at the peer's address, or if the peer is silent and its host name now has
