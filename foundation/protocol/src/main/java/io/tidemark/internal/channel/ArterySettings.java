@@ -58,7 +58,7 @@ public final class ArterySettings {
   /**
    * Rejects header compression in combination with the stream for large messages. If that stream
    * stops while a peer is down, Artery keeps using the compression table of the peer's dead
-   * process, and the restarted peer loses all ordinary messages from this actor system (ADR 98).
+   * process, and the restarted peer loses all ordinary messages from this actor system.
    *
    * @throws IllegalArgumentException if both are enabled. The message says what to configure
    */
