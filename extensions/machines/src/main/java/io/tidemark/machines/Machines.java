@@ -231,7 +231,7 @@ public final class Machines implements Extension {
     standbys.host(
         declaredTopic,
         ApplicationDispatcher.ID,
-        host -> new MachineHost<>(logic, host, UUID.randomUUID(), crashGuard));
+        host -> new MachineHost<>(logic, host, UUID.randomUUID(), crashGuard, system.startTime()));
     return new MachineSet<>(
         system, logic, clientForTopic.apply(type.topic()), declaredTopic, timeout);
   }

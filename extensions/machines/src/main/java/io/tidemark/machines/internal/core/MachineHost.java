@@ -61,21 +61,28 @@ public final class MachineHost<S> implements ReplicatedState {
   private long snapshotsInEarlierEpochs;
 
   /**
-   * Creates a host that pauses no timers, for tests and simulations.
+   * Creates a host that pauses no timers and reports no missing sample, for tests and simulations.
    *
    * @param salt a secret input to the indexes' hash function, so that nobody can choose IDs that
    *     collide
    */
   public MachineHost(MachineLogic<S> logic, ReplicatedStateContext context, UUID salt) {
-    this(logic, context, salt, TimerCrashGuard.NONE);
+    this(logic, context, salt, TimerCrashGuard.NONE, /* nodeStartMs= */ Long.MIN_VALUE);
   }
 
+  /**
+   * Creates the host of a node's replica.
+   *
+   * @param nodeStartMs when the node started, in ms since the epoch. Older records may have been
+   *     written by another release of the application
+   */
   public MachineHost(
       MachineLogic<S> logic,
       ReplicatedStateContext context,
       UUID salt,
-      TimerCrashGuard crashGuard) {
-    this.parts = new MachineHostComponents<>(logic, context, salt, crashGuard);
+      TimerCrashGuard crashGuard,
+      long nodeStartMs) {
+    this.parts = new MachineHostComponents<>(logic, context, salt, crashGuard, nodeStartMs);
     this.logic = logic;
     this.context = context;
     this.store = parts.store;
@@ -357,6 +364,7 @@ public final class MachineHost<S> implements ReplicatedState {
         parts.failedCommandCount(),
         snapshotsInEarlierEpochs + (executor == null ? 0 : executor.writer.snapshotCount()),
         store.divergences(),
+        store.hasStartedWithoutSample(),
         context.isCaughtUp() ? parts.problems.unavailableCount() : 0,
         parts.problems.describeForStatus());
   }

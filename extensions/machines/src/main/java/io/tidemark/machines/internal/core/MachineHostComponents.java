@@ -46,12 +46,13 @@ public final class MachineHostComponents<S> {
       MachineLogic<S> logic,
       ReplicatedStateContext context,
       UUID salt,
-      TimerCrashGuard crashGuard) {
+      TimerCrashGuard crashGuard,
+      long nodeStartMs) {
     this.crashGuard = crashGuard;
     this.logic = logic;
     this.context = context;
     this.problems = new MachineProblems(context);
-    this.store = new MachineStore<>(logic, context, problems, salt);
+    this.store = new MachineStore<>(logic, context, problems, salt, nodeStartMs);
     this.handoff = new LeadershipHandoff(logic, context, store, problems);
     this.lists = new MachineLists<>(logic, context, store, problems);
     this.clusterTime = new MonotonicClusterTime(context);

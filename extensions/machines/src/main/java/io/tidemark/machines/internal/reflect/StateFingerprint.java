@@ -18,9 +18,7 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Hashes the contents of a state machine's state, to detect nondeterministic event handlers and
- * states that are modified in place. The leader stores the hash with each event, and followers that
- * run the same version of the machine type ({@code MachineType.withVersion}) compare it with the
- * hash of their own state (M16). The algorithm is thus part of the storage format and must not
+ * states that are modified in place. The leader stores the hash with each event, and each replica that applies the event compares it with the hash of its own state (M16). The algorithm is thus part of the storage format and must not
  * change. To bound the cost, the hash usually covers about 64 values and sometimes 4,096, and a
  * collection that exceeds this budget contributes only its size.
  *

@@ -1,5 +1,7 @@
 package io.tidemark.machines.internal.core;
 
+import java.util.ArrayList;
+import io.tidemark.machines.internal.core.timers.TimerCrashGuard;
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
@@ -55,6 +57,12 @@ public final class HostedPartition<S> {
   int committedVersion = 1;
   long applied;
 
+  /** When the next process starts. All records have the timestamp 0. */
+  long nodeStartMs = 1;
+
+  /** The warnings of the current process. */
+  final List<String> warnings = new ArrayList<>();
+
   /** Changes each batch that a fetch returns, as a damaged log would. Null leaves the batch out. */
   UnaryOperator<RecordBatch> damage = UnaryOperator.identity();
 
@@ -87,7 +95,8 @@ public final class HostedPartition<S> {
             getClass().getClassLoader(),
             new Class<?>[] {ReplicatedStateContext.class, ReplicatedStateLog.class},
             (proxy, method, it) -> handlePortCall(method.getName(), it));
-    host = new MachineHost<>(logic, (ReplicatedStateContext) ports, new UUID(1, 2));
+    warnings.clear();
+    host = new MachineHost<>(logic, (ReplicatedStateContext) ports, new UUID(1, 2), TimerCrashGuard.NONE, nodeStartMs);
     if (stateSample != null) {
       host.readStateSample(stateSample);
     }
@@ -122,7 +131,8 @@ public final class HostedPartition<S> {
         attachments.put(end, it[3]);
         yield end++;
       }
-      case "partition", "warn", "endGroup", "replaceAttachment", "diskFullReason" -> null;
+      case "warn" -> warnings.add((String) it[0]);
+      case "partition", "endGroup", "replaceAttachment", "diskFullReason" -> null;
       default -> throw new UnsupportedOperationException(method);
     };
   }

@@ -117,6 +117,39 @@ class ReleaseCheckTest {
   }
 
   @Test
+  void a_start_without_a_sample_is_logged_once_and_shown_in_the_status() {
+    payWith(ledgers(LARGE, 0));
+
+    assertThat(deployAfterCrash(ledgers(LARGE, 1))).isEqualTo(PASSED);
+    partition.settle();
+
+    assertThat(partition.warnings).singleElement().asString().contains("had no sample");
+    assertThat(partition.host.status().startedWithoutSample()).isTrue();
+  }
+
+  @Test
+  void a_graceful_restart_and_a_declared_change_report_no_missing_sample() {
+    var declared = ledgers(1, 1).withSchemaChange(SchemaChange.toVersion(2).allowStateChanges());
+    payWith(ledgers(1, 0));
+
+    for (var release : List.of(ledgers(1, 0), declared)) {
+      assertThat(deploy(release)).isEqualTo(PASSED);
+      assertThat(partition.host.status().startedWithoutSample()).isFalse();
+    }
+  }
+
+  @Test
+  void a_replica_whose_records_are_all_newer_than_its_node_reports_no_missing_sample() {
+    payWith(ledgers(1, 0));
+    partition.nodeStartMs = 0;
+
+    assertThat(deployAfterCrash(ledgers(1, 0))).isEqualTo(PASSED);
+
+    assertThat(partition.warnings).isEmpty();
+    assertThat(partition.host.status().startedWithoutSample()).isFalse();
+  }
+
+  @Test
   void a_handler_that_throws_for_a_stored_event_fails_the_check_of_a_higher_version() {
     payWith(ledgers(1, 0));
     var throwing = type(new Ledger(List.of(0L)), (ledger, amount) -> List.<Ledger>of().get(0));

@@ -99,7 +99,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   private boolean hasMutableStates;
 
   public MachineStore(
-      MachineLogic<S> logic, ReplicatedStateContext context, MachineProblems problems, UUID salt) {
+      MachineLogic<S> logic, ReplicatedStateContext context, MachineProblems problems, UUID salt, long nodeStartMs) {
     this.logic = logic;
     this.context = context;
     this.empty = new EmptyStateHistory<>(logic);
@@ -110,7 +110,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     this.indexMemory = context.openMemoryAccount(MemoryCategory.INDEXES);
     this.loader = new MachineLoader(context, this::headOf, this);
     this.unchecked = new UncheckedMachines(loader, machineId -> headOf(machineId).offset() >= 0);
-    this.releaseCheck = new ReleaseCheck<>(logic, context, empty, problems, this::reload);
+    this.releaseCheck = new ReleaseCheck<>(logic, context, empty, problems, nodeStartMs, this::reload);
   }
 
   /**
@@ -305,6 +305,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   public void apply(Record record) {
     String machineId = MachineRecords.decodeUtf8(record.requireKey());
     MachineInstance<S> instance = findCached(machineId);
+    releaseCheck.handleApplied(record);
     if (record.value() == null) {
       delete(machineId);
     } else if (instance != null) {
@@ -588,6 +589,11 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
 
   public ReleaseCheckStatus releaseCheckStatus() {
     return releaseCheck.status();
+  }
+
+  /** Returns whether the release check has passed although it could not compare a whole state. */
+  public boolean hasStartedWithoutSample() {
+    return releaseCheck.hasPassedWithoutSample();
   }
 
   /** Estimates the heap that the states in a checkpoint's sample take. */

@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * change in the code. This class looks at the results instead. It replays each state machine of the
  * previous process's {@link StateSample} up to the sampled offset, and compares the whole states. A
  * replica that has crashed or has an empty disk may have no sample, so the check also fails if a
- * state machine that is loaded during the start differs from the hashes in its events (M16).
+ * state machine that is loaded during the start differs from the hashes in its events (M16). Those
+ * hashes leave out large collections, so a check that passes without a sample tells the operator.
  *
  * <p>Invariant: the status changes only once. A failure is final even if the leader repairs the
  * affected state machines, because they are only examples of what the release would change.
@@ -49,6 +50,9 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
   /** Makes the store compute a state again, so that it notices {@link #findDifferenceAt}. */
   private final Consumer<String> reload;
 
+  /** When this node started, in ms since the epoch. Older records may be from another release. */
+  private final long nodeStartMs;
+
   private final MachineProblems problems;
   private final MachineLoader loader;
   private final Map<String, StateSample.Entry> uncompared = new LinkedHashMap<>();
@@ -59,13 +63,19 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
 
   private ReleaseCheckStatus status = ReleaseCheckStatus.RUNNING;
   private int sampleVersion;
+  private boolean hasRecordsFromBeforeStart;
+
+  /** Whether a sampled state has been compared, or the sample is deliberately ignored. */
+  private boolean hasUsedSample;
 
   ReleaseCheck(
       MachineLogic<S> logic,
       ReplicatedStateContext context,
       EmptyStateHistory<S> emptyStates,
       MachineProblems problems,
+      long nodeStartMs,
       Consumer<String> reload) {
+    this.nodeStartMs = nodeStartMs;
     this.logic = logic;
     this.context = context;
     this.emptyStates = emptyStates;
@@ -94,7 +104,23 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
     sampleVersion = sample.version();
     if (isEnforced() && logic.settings().expectsSameStatesAs(sample.version())) {
       sample.entries().forEach(it -> uncompared.put(it.machineId(), it));
+    } else {
+      hasUsedSample = true;
     }
+  }
+
+  /** Notes a state machine's record that the replica has read from its log. */
+  void handleApplied(Record record) {
+    hasRecordsFromBeforeStart |=
+        status == ReleaseCheckStatus.RUNNING && record.timestamp() < nodeStartMs;
+  }
+
+  /** Returns whether the check has passed although it could not compare any whole state. */
+  boolean hasPassedWithoutSample() {
+    return status == ReleaseCheckStatus.PASSED
+        && isEnforced()
+        && hasRecordsFromBeforeStart
+        && !hasUsedSample;
   }
 
   private boolean isEnforced() {
@@ -133,12 +159,17 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
         && !isStoreLoading
         && context.isLoaded()) {
       status = ReleaseCheckStatus.PASSED;
+      if (hasPassedWithoutSample()) {
+        context.warn(
+            "the release check had no sample of states, as after a crash or with a new disk, and has compared only hashes, which leave out large collections. If this start also changed an event handler, confirmed states may have changed unnoticed. If the code is unchanged, there is nothing to do");
+      }
     }
   }
 
   @Override
   public void handleLoaded(String machineId, Collection<Record> records) {
     StateSample.Entry sampled = requireNonNull(uncompared.remove(machineId), "it is loaded once");
+    hasUsedSample = true;
     MachineInstance<S> replayed =
         new MachineInstance<>(logic, emptyStates, emptyStates.stateOf(machineId));
     records.forEach(replayed::apply);

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status.diagnosis;
 
+import java.time.Duration;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machines.internal.core.MachinesStatus;
@@ -38,9 +39,16 @@ final class MachineDiagnosis {
    */
   private static final long STARTUP_GRACE_MS = 30_000;
 
-  private record Replica(int node, MachineReplicaReport report) {
+  /** How long after a node's start it is reported that its release check had no sample. */
+  private static final long UNCHECKED_RELEASE_NOTICE_MS = Duration.ofDays(1).toMillis();
+
+  private record Replica(int node, long uptimeMs, MachineReplicaReport report) {
     MachinesStatus state() {
       return report.state();
+    }
+
+    boolean hasRecentlyStartedWithoutSample() {
+      return state().startedWithoutSample() && uptimeMs < UNCHECKED_RELEASE_NOTICE_MS;
     }
 
     /**
@@ -61,7 +69,7 @@ final class MachineDiagnosis {
     for (int node : view.image().brokers().keySet()) {
       NodeReport report = view.peer(node).report();
       if (report != null) {
-        report.machines().forEach(it -> replicas.add(new Replica(node, it)));
+        report.machines().forEach(it -> replicas.add(new Replica(node, report.uptimeMs(), it)));
         typesNotStarted(view, node, report)
             .forEach(type -> notStarted.computeIfAbsent(type, it -> new ArrayList<>()).add(node));
       }
@@ -75,6 +83,13 @@ final class MachineDiagnosis {
         .forEach((type, affected) -> problems.add(describeBlocked(type, affected)));
     groupFaultyByType(replicas, Replica::isSaturatedLeader)
         .forEach((type, affected) -> problems.add(describeSaturated(type, affected)));
+    groupFaultyByType(replicas, Replica::hasRecentlyStartedWithoutSample)
+        .forEach(
+            (type, affected) ->
+                problems.add(
+                    Kind.RELEASE_UNCHECKED.of(
+                        "%s started machine type '%s' without a sample of states, so the release check may have missed a changed event handler.",
+                        QuantityFormatter.capitalize(formatNodes(affected)), type)));
     notStarted.forEach(
         (type, nodes) ->
             problems.add(

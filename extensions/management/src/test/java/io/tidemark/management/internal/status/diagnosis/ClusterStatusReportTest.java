@@ -98,6 +98,7 @@ class ClusterStatusReportTest {
 
   /** What the next reports of state machine replicas say about their threads. */
   private int busyPercent;
+  private boolean startedWithoutSample;
 
   private List<GroupLag> stalled = List.of();
   private int controller = 1;
@@ -390,6 +391,7 @@ class ClusterStatusReportTest {
             /* failedCommands= */ 0,
             /* snapshots= */ 0,
             divergences,
+            startedWithoutSample,
             unavailable,
             Map.of("hamlet", "no handler"));
     reportMachineReplicas(
@@ -469,6 +471,16 @@ class ClusterStatusReportTest {
         "On node 1, partition 0 of machine type 'show' is saturated, and busy 95% of the time.");
   }
 
+  @Test
+  void a_start_without_a_sample_of_states_is_reported_with_its_node_and_type() {
+    startMachineType("show");
+    reportHealthyStandby(1, /* leads= */ true);
+    startedWithoutSample = true;
+    reportHealthyStandby(2, /* leads= */ false);
+
+    assertOnly(Kind.RELEASE_UNCHECKED, "Node 2 started machine type 'show' without a sample");
+  }
+
   /** Lets node 1 report these parked timers as the leader of the type's only partition. */
   private void reportParkedTimers(String type, int count, ParkedWorkEntry... oldest) {
     var state =
@@ -483,6 +495,7 @@ class ClusterStatusReportTest {
             /* failedCommands= */ 0,
             /* snapshots= */ 0,
             /* divergences= */ 0,
+            startedWithoutSample,
             /* unavailable= */ 0,
             /* problems= */ Map.of());
     reportMachineReplicas(
