@@ -17,8 +17,8 @@ public record SegmentSizes(long initialBytes, long maxBytes) {
 
   private static final int MIN_WRITES_PER_STEP = 8;
 
-  /** Half of a producer's default batch size, so that a full batch counts as a large write. */
-  private static final long MAX_SMALL_WRITE_BYTES = 32 * 1024;
+  /** The appends of a busy state machine type are larger, as is a producer's full batch. */
+  private static final long MAX_SMALL_WRITE_BYTES = 8 * 1024;
 
   /**
    * Returns the capacity of the segment that follows one of the given size. Pass 0 for a log's

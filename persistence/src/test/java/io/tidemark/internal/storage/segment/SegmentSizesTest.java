@@ -12,6 +12,7 @@ class SegmentSizesTest {
   void zero_filling_precedes_small_writes_but_not_large_ones() {
     assertThat(SegmentSizes.bytesToPreallocate(4 << 10, CAPACITY))
         .isGreaterThanOrEqualTo(64 * (4 << 10));
+    assertEquals(0, SegmentSizes.bytesToPreallocate(12 << 10, CAPACITY));
     assertEquals(0, SegmentSizes.bytesToPreallocate(63 << 10, CAPACITY));
     assertEquals(0, SegmentSizes.bytesToPreallocate(256 << 10, CAPACITY));
     assertEquals(0, SegmentSizes.bytesToPreallocate(1 << 20, CAPACITY));
