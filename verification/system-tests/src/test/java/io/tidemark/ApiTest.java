@@ -108,11 +108,13 @@ class ApiTest {
   }
 
   @Test
-  void each_public_type_of_a_module_that_may_change_is_marked() throws IOException {
+  void each_public_type_outside_the_core_and_the_client_is_marked_as_one_that_may_change()
+      throws IOException {
     List<Path> unmarked = new ArrayList<>();
     for (String name : packages) {
-      if (name.matches("io\\.tidemark\\.(projection|management|testkit)\\b.*")) {
-        list(foldersOf(name).get(0)).stream()
+      Path folder = foldersOf(name).get(0);
+      if (folder.startsWith(ProjectTree.path("extensions"))) {
+        list(folder).stream()
             .filter(Files::isRegularFile)
             .filter(source -> ProjectTree.read(source).contains("\npublic "))
             .filter(source -> !ProjectTree.read(source).contains("\n@ApiMayChange\n"))

@@ -1,5 +1,6 @@
 package io.tidemark.entities;
 
+import akka.annotation.ApiMayChange;
 import akka.persistence.query.Offset;
 import io.tidemark.entities.internal.query.QueryPosition;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * time has removed events that the query had already emitted, every query from this offset fails
  * with a {@code JournalException}.
  */
+@ApiMayChange
 public final class JournalOffset extends Offset {
   private final QueryPosition position;
 

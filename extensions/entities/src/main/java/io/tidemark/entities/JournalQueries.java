@@ -3,6 +3,7 @@ package io.tidemark.entities;
 import akka.NotUsed;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
+import akka.annotation.ApiMayChange;
 import akka.japi.Pair;
 import akka.persistence.Persistence;
 import akka.persistence.query.EventEnvelope;
@@ -65,6 +66,7 @@ import java.util.function.Predicate;
  * a {@code TimestampOffset} that another plugin has emitted, and for an offset that does not cover
  * all requested slices.
  */
+@ApiMayChange
 public class JournalQueries
     implements ReadJournal,
         CurrentEventsByPersistenceIdQuery,

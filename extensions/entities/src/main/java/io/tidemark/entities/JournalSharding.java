@@ -2,6 +2,7 @@ package io.tidemark.entities;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
+import akka.annotation.ApiMayChange;
 import akka.cluster.sharding.typed.ShardingEnvelope;
 import akka.cluster.sharding.typed.javadsl.Entity;
 import io.tidemark.entities.internal.journal.JournalShardTypes;
@@ -18,6 +19,7 @@ import io.tidemark.entities.internal.journal.JournalShardTypes;
  * <p>Each partition of the journal is a shard, with the behavior and the guarantees of {@link
  * io.tidemark.cluster.PartitionSharding}.
  */
+@ApiMayChange
 public final class JournalSharding {
   private JournalSharding() {}
 

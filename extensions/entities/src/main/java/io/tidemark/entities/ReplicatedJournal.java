@@ -5,6 +5,7 @@ import akka.NotUsed;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
+import akka.annotation.ApiMayChange;
 import akka.japi.Pair;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
@@ -48,6 +49,7 @@ import java.util.stream.Stream;
  * CompletionStage<Done> erased = ReplicatedJournal.get(system).purge("Customer|alice");
  * }</pre>
  */
+@ApiMayChange
 public final class ReplicatedJournal {
   /**
    * The ID of the durable state plugin, with which {@code DurableStateStoreRegistry} provides its

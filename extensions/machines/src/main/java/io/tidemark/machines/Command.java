@@ -1,5 +1,7 @@
 package io.tidemark.machines;
 
+import akka.annotation.ApiMayChange;
+
 /**
  * A request that may change the state of a state machine. Unlike an actor's message, it needs no
  * {@code replyTo} field, because Tidemark stores and delivers the reply.
@@ -12,4 +14,5 @@ package io.tidemark.machines;
  *     the command to another kind of state machine does not compile
  * @param <R> the type of the reply
  */
+@ApiMayChange
 public interface Command<S, R> {}

@@ -1,5 +1,7 @@
 package io.tidemark.machines;
 
+import akka.annotation.ApiMayChange;
+
 /**
  * Decides which events a command causes and what it replies.
  *
@@ -18,6 +20,7 @@ package io.tidemark.machines;
  * @param <R> the type of the reply
  */
 @FunctionalInterface
+@ApiMayChange
 public interface CommandHandler<E, S, C, R> {
   /**
    * Returns the effect of a command.

@@ -2,6 +2,7 @@ package io.tidemark.machines;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.machines.internal.codec.schema.TypeIntrospection;
 import java.time.Duration;
 import java.time.Instant;
@@ -27,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  * @param <S> the type of the state
  * @param <R> the type of the reply
  */
+@ApiMayChange
 public final class Effect<E, S, R> {
 
   /** Starts a timer, or cancels it if the command is null. An unused delay or time is −1. */

@@ -1,5 +1,6 @@
 package io.tidemark.machines;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.machines.internal.core.model.MachineLogic;
 import java.time.Instant;
 import java.util.List;
@@ -12,6 +13,7 @@ import java.util.List;
  * @param <E> the type of the events
  * @param <S> the type of the state
  */
+@ApiMayChange
 public final class Effects<E, S> {
   final Effect.CreatedParts createdParts = new Effect.CreatedParts();
   private final MachineLogic.Context context;

@@ -1,5 +1,6 @@
 package io.tidemark.machines;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 
@@ -23,6 +24,7 @@ import io.tidemark.common.TidemarkException;
  *       ErrorCode#CLIENT_CLOSED}
  * </ul>
  */
+@ApiMayChange
 public final class MachineException extends TidemarkException {
   private final boolean outcomeUnknown;
 

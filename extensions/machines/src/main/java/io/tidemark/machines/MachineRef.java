@@ -2,6 +2,7 @@ package io.tidemark.machines;
 
 import akka.NotUsed;
 import akka.actor.typed.ActorRef;
+import akka.annotation.ApiMayChange;
 import akka.japi.Pair;
 import akka.pattern.StatusReply;
 import akka.stream.javadsl.Flow;
@@ -40,6 +41,7 @@ import java.util.concurrent.atomic.AtomicReference;
  *
  * @param <S> the type of the state
  */
+@ApiMayChange
 public final class MachineRef<S> {
   private final MachineRequestSender sender;
   private final String id;

@@ -27,6 +27,7 @@ import org.jspecify.annotations.Nullable;
  * @param <E> the type of the events
  * @param <S> the type of the state
  */
+@ApiMayChange
 public final class MachineSet<E, S> {
   private final ActorSystem<?> system;
   private final RuntimeRequestSender listSender;
@@ -63,7 +64,6 @@ public final class MachineSet<E, S> {
    * Emits all IDs in a list, with the guarantees and failures of {@link #list(String, String,
    * String)}.
    */
-  @ApiMayChange
   public Source<String, NotUsed> list(String name) {
     return list(name, "", "");
   }
@@ -86,7 +86,6 @@ public final class MachineSet<E, S> {
    * @throws IllegalArgumentException if the type has no such list, or a non-empty {@code prefix} or
    *     {@code afterId} is not a valid ID
    */
-  @ApiMayChange
   public Source<String, NotUsed> list(
       String name, @Nullable String prefix, @Nullable String afterId) {
     if (!logic.lists().containsKey(name)) {

@@ -47,6 +47,7 @@ import java.util.function.Predicate;
  * @param <E> the type of the events
  * @param <S> the type of the state
  */
+@ApiMayChange
 public final class MachineType<E, S> {
   /** The number of partitions of a state machine type or map that does not choose its own. */
   public static final int DEFAULT_PARTITIONS = 1;
@@ -154,7 +155,6 @@ public final class MachineType<E, S> {
    * @param condition must depend only on the state. If it throws, the command fails
    * @throws IllegalArgumentException if the name is invalid or already declared
    */
-  @ApiMayChange
   public MachineType<E, S> withList(String list, Predicate<? super S> condition) {
     return with(handlers.withList(MachineCall.validateKeyPart("name of a list", list), condition));
   }

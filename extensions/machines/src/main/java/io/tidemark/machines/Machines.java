@@ -49,6 +49,7 @@ import org.jspecify.annotations.Nullable;
  * CompletionStage<Long> sum = visits.ask(new Add(1));
  * }</pre>
  */
+@ApiMayChange
 public final class Machines implements Extension {
 
   /**
@@ -188,7 +189,6 @@ public final class Machines implements Extension {
    *
    * @param type the name of the state machine type
    */
-  @ApiMayChange
   public ParkedWork parkedWork(String type) {
     return new ParkedWork(type, clientForTopic.apply(TopicName.MACHINES + type)::submit, timeout);
   }

@@ -1,5 +1,6 @@
 package io.tidemark.machines;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.client.internal.core.session.SessionOperation;
 import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.OperationKind;
@@ -28,6 +29,7 @@ import java.util.function.IntUnaryOperator;
  * <p>This class is thread-safe. Its stages fail with a {@link MachineException}, for example when a
  * partition does not answer within {@code tidemark.client.api-timeout}.
  */
+@ApiMayChange
 public final class ParkedWork {
   private record Item(String machineId, String key, String command, long attempts, String reason)
       implements ParkedWorkItem {}

@@ -1,5 +1,7 @@
 package io.tidemark.machines;
 
+import akka.annotation.ApiMayChange;
+
 /**
  * A request that reads the state of a state machine without changing it. A query writes nothing to
  * the log, and any replica can answer it.
@@ -8,4 +10,5 @@ package io.tidemark.machines;
  *     the query to another kind of state machine does not compile
  * @param <R> the type of the answer
  */
+@ApiMayChange
 public interface Query<S, R> {}

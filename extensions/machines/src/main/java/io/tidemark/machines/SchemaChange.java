@@ -1,5 +1,6 @@
 package io.tidemark.machines;
 
+import akka.annotation.ApiMayChange;
 import io.tidemark.machines.internal.SchemaChangeAccess;
 import io.tidemark.machines.internal.codec.schema.SchemaChangeStep;
 import java.util.List;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
  * step would silently misread the data. For example, a field that changes from euros to cents needs
  * a new name.
  */
+@ApiMayChange
 public final class SchemaChange {
   static {
     SchemaChangeAccess.setAccessor(change -> ((SchemaChange) change).steps);

@@ -1,5 +1,6 @@
 package io.tidemark.machines;
 
+import akka.annotation.ApiMayChange;
 import java.util.Objects;
 import java.util.function.Function;
 
@@ -19,6 +20,7 @@ import java.util.function.Function;
  * @param <T> the class that the application uses
  * @param <S> the class that is stored instead
  */
+@ApiMayChange
 public final class ValueConverter<T, S> {
   private final Class<T> type;
   private final Class<S> storedType;

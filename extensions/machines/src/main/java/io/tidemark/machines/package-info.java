@@ -12,7 +12,7 @@
  * events, timers and reply are committed atomically, and every replica applies the events.
  *
  * <p>{@link SchemaChange} declares how stored classes evolve, and {@link ParkedWork} shows timers
- * that keep failing. Parts marked {@code @ApiMayChange} are new and may still change incompatibly.
+ * that keep failing. All types are marked {@code @ApiMayChange}, and may still change incompatibly.
  */
 @NullMarked
 package io.tidemark.machines;

@@ -1,6 +1,7 @@
 package io.tidemark.recipes;
 
 import akka.Done;
+import akka.annotation.ApiMayChange;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.recipes.internal.LockClaimStage;
 import io.tidemark.recipes.internal.LockMachine;
@@ -21,6 +22,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  *
  * <p>This class is thread-safe, and callbacks of its stages may block.
  */
+@ApiMayChange
 public final class FencedLock {
   private final String name;
   private final ElasticThreadPool pool;

@@ -11,6 +11,7 @@ import akka.actor.typed.PostStop;
 import akka.actor.typed.Terminated;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.annotation.ApiMayChange;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
@@ -37,6 +38,7 @@ import org.slf4j.Logger;
  * the next candidate takes over. In both cases, this node becomes a candidate again after a second.
  * A graceful shutdown hands over leadership immediately.
  */
+@ApiMayChange
 public final class LeaderElection {
   private static final Duration CAMPAIGN_DELAY = Duration.ofSeconds(1);
 

@@ -1,5 +1,6 @@
 package io.tidemark.recipes;
 
+import akka.annotation.ApiMayChange;
 import akka.annotation.DoNotInherit;
 
 /**
@@ -7,6 +8,7 @@ import akka.annotation.DoNotInherit;
  * not implement this interface, because later releases may add methods.
  */
 @DoNotInherit
+@ApiMayChange
 public interface LockHolder {
   /** Returns the address of the holder's actor system. */
   String address();

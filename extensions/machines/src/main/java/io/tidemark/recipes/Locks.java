@@ -9,6 +9,7 @@ import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Extension;
 import akka.actor.typed.ExtensionId;
 import akka.actor.typed.javadsl.Adapter;
+import akka.annotation.ApiMayChange;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.ActorSpawner;
 import io.tidemark.cluster.internal.hosting.Services;
@@ -57,6 +58,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * IllegalArgumentException} for other names. If a request to the cluster fails, stages fail with a
  * {@link io.tidemark.machines.MachineException}.
  */
+@ApiMayChange
 public final class Locks implements Extension {
   static final Duration MIN_TIME_TO_LIVE = Duration.ofMillis(100);
   static final Duration MAX_TIME_TO_LIVE = Duration.ofDays(1);

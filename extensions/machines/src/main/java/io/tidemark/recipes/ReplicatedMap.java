@@ -41,6 +41,7 @@ import java.util.concurrent.CompletionStage;
  *
  * @param <V> the type of the values; never null
  */
+@ApiMayChange
 public final class ReplicatedMap<V> {
   private final MachineSet<?, MapMachine.Stored> keyMachines;
   private final String topic;
@@ -202,7 +203,6 @@ public final class ReplicatedMap<V> {
    *
    * @param prefix selects the keys that start with it; an empty prefix selects all
    */
-  @ApiMayChange
   public Source<String, NotUsed> keys(String prefix) {
     return keyMachines.list(MapMachine.KEYS_LIST, prefix, "");
   }

@@ -1,5 +1,6 @@
 package io.tidemark.recipes;
 
+import akka.annotation.ApiMayChange;
 import java.time.Duration;
 import java.time.Instant;
 import java.time.LocalDate;
@@ -11,6 +12,7 @@ import java.time.ZoneId;
  * node.
  */
 @FunctionalInterface
+@ApiMayChange
 public interface Schedule {
   /**
    * Returns the first due time strictly after the given time, or {@link Instant#MAX} if the job

@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import akka.Done;
 import akka.actor.Cancellable;
 import akka.actor.CoordinatedShutdown;
+import akka.annotation.ApiMayChange;
 import akka.annotation.DoNotInherit;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.ForeignStages;
@@ -50,6 +51,7 @@ import org.slf4j.Logger;
  * seconds. It then appears as parked work with the key {@code overdue}. Discarding that item takes
  * the run's lock away and continues with the next run, but does not interrupt the job's code.
  */
+@ApiMayChange
 public final class ScheduledJob {
 
   private static final Duration LOCK_TIME_TO_LIVE = Duration.ofSeconds(10);

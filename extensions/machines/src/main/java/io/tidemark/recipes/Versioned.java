@@ -1,5 +1,7 @@
 package io.tidemark.recipes;
 
+import akka.annotation.ApiMayChange;
+
 /**
  * A value of a {@link ReplicatedMap}, together with the revision that conditional writes compare.
  *
@@ -8,4 +10,5 @@ package io.tidemark.recipes;
  *     even after the key has been removed
  * @param <V> the type of the value
  */
+@ApiMayChange
 public record Versioned<V>(V value, long revision) {}

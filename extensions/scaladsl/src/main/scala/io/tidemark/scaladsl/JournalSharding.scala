@@ -1,5 +1,6 @@
 package io.tidemark.scaladsl
 
+import akka.annotation.ApiMayChange
 import akka.actor.typed.{ActorRef, ActorSystem}
 import akka.cluster.sharding.typed.ShardingEnvelope
 import akka.cluster.sharding.typed.scaladsl.Entity
@@ -9,6 +10,7 @@ import io.tidemark.entities.internal.journal.JournalShardTypes
  * Runs sharded entities on the leaders of the replicated journal's partitions. It requires the
  * dependency `tidemark-entities`. See `io.tidemark.entities.JournalSharding` for the full contract.
  */
+@ApiMayChange
 object JournalSharding {
 
   /** Starts an entity type in place of `ClusterSharding.init`, and returns its shard region. */

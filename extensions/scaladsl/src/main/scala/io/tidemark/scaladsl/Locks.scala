@@ -1,5 +1,6 @@
 package io.tidemark.scaladsl
 
+import akka.annotation.ApiMayChange
 import akka.actor.ClassicActorSystemProvider
 import akka.actor.typed.Behavior
 import akka.stream.scaladsl.Source
@@ -17,6 +18,7 @@ import scala.jdk.OptionConverters._
  * Provides distributed locks with fencing tokens, which let a resource reject a former holder. See
  * `io.tidemark.recipes.Locks` for the full contract.
  */
+@ApiMayChange
 final class Locks private (val asJava: recipes.Locks) {
 
   /**
@@ -50,6 +52,7 @@ final class Locks private (val asJava: recipes.Locks) {
   def watch(name: String): Source[Option[LockHolder], NotUsed] = asJava.watch(name).asScala.map(_.toScala)
 }
 
+@ApiMayChange
 object Locks {
 
   /** Returns the locks of the node in this actor system. Call this method on every node. */
@@ -64,6 +67,7 @@ object Locks {
  * A claim to a lock, which is waiting for the lock, holds it, or has ended. See
  * `io.tidemark.recipes.FencedLock` for the full contract.
  */
+@ApiMayChange
 final class FencedLock private[scaladsl] (val asJava: recipes.FencedLock) {
 
   /** Completes with the fencing token when this claim gets the lock. */
@@ -92,12 +96,14 @@ final class FencedLock private[scaladsl] (val asJava: recipes.FencedLock) {
  * Elects a leader with a lock, and runs an actor on the node that holds the lock. See
  * `io.tidemark.recipes.LeaderElection` for the full contract.
  */
+@ApiMayChange
 final class LeaderElection private (val asJava: recipes.LeaderElection) {
 
   /** Withdraws this node from the election, and stops the actor if it runs here. */
   def stop(): Future[Done] = asJava.stop().future
 }
 
+@ApiMayChange
 object LeaderElection {
 
   /**
@@ -112,12 +118,14 @@ object LeaderElection {
  * Runs a recurring job on the node that holds the job's lock. See
  * `io.tidemark.recipes.ScheduledJob` for the full contract.
  */
+@ApiMayChange
 final class ScheduledJob private (val asJava: recipes.ScheduledJob) {
 
   /** Stops scheduling the job on this node. */
   def stop(): Future[Done] = asJava.stop().future
 }
 
+@ApiMayChange
 object ScheduledJob {
 
   /**

@@ -19,6 +19,7 @@ import scala.reflect.ClassTag
  *   .onEvent[Added] { (sum, added) => sum + added.n }
  * }}}
  */
+@ApiMayChange
 final class MachineType[E, S] private (val asJava: machines.MachineType[E, S]) {
 
   /** Returns the name that identifies this type in the cluster. */
@@ -47,7 +48,6 @@ final class MachineType[E, S] private (val asJava: machines.MachineType[E, S]) {
    * Declares a named list of the state machines whose state meets the condition. Read their IDs
    * with `MachineSet.list`.
    */
-  @ApiMayChange
   def withList(name: String)(condition: S => Boolean): MachineType[E, S] =
     new MachineType(asJava.withList(name, (state: S) => condition(state)))
 
@@ -108,6 +108,7 @@ final class MachineType[E, S] private (val asJava: machines.MachineType[E, S]) {
     new MachineType(ScalaTypes.casesOf(tag.runtimeClass).map(_.asInstanceOf[Class[As]]).foldLeft(asJava)(add))
 }
 
+@ApiMayChange
 object MachineType {
 
   /** Creates a type without handlers. Each state machine has the state `empty` before its first event. */

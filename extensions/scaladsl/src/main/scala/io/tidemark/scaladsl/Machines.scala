@@ -17,13 +17,13 @@ import scala.jdk.OptionConverters._
  * The entry point for starting and calling replicated state machines. See
  * `io.tidemark.machines.Machines` for the full contract.
  */
+@ApiMayChange
 final class Machines private (val asJava: machines.Machines) {
 
   /** Starts a state machine type. Call this method on every node, each time the node starts. */
   def init[E, S](machineType: MachineType[E, S]): MachineSet[E, S] = new MachineSet(asJava.init(machineType.asJava))
 
   /** Lists, retries and discards the failing timers of the type with this name. */
-  @ApiMayChange
   def parkedWork(machineType: String): ParkedWork = new ParkedWork(asJava.parkedWork(machineType))
 
   /**
@@ -33,6 +33,7 @@ final class Machines private (val asJava: machines.Machines) {
   def stop(): Future[Done] = asJava.stop().future
 }
 
+@ApiMayChange
 object Machines {
 
   /** Returns the entry point of the node in this actor system, and starts the node if necessary. */
@@ -50,6 +51,7 @@ object Machines {
  * Administers the timers of one state machine type whose commands have failed. See
  * `io.tidemark.machines.ParkedWork` for the full contract.
  */
+@ApiMayChange
 final class ParkedWork private[scaladsl] (val asJava: machines.ParkedWork) {
 
   /** Lists the timers that are currently parked. */
@@ -66,6 +68,7 @@ final class ParkedWork private[scaladsl] (val asJava: machines.ParkedWork) {
  * Gives access to all state machines of one type. See `io.tidemark.machines.MachineSet` for the full
  * contract.
  */
+@ApiMayChange
 final class MachineSet[E, S] private[scaladsl] (val asJava: machines.MachineSet[E, S]) {
 
   /** Returns a reference to the state machine with this ID, which does not have to be created first. */
@@ -75,7 +78,6 @@ final class MachineSet[E, S] private[scaladsl] (val asJava: machines.MachineSet[
    * Emits the IDs in the named list that start with `prefix` and come after `afterId`, in sorted
    * order. The result is not a snapshot, because the list can change while it is read.
    */
-  @ApiMayChange
   def list(name: String, prefix: String = "", afterId: String = ""): Source[String, NotUsed] =
     asJava.list(name, prefix, afterId).asScala
 
@@ -94,6 +96,7 @@ final class MachineSet[E, S] private[scaladsl] (val asJava: machines.MachineSet[
  * Sends commands and queries to one state machine, on whichever node it runs. Failed requests are
  * reported as `MachineException`. See `io.tidemark.machines.MachineRef` for the full contract.
  */
+@ApiMayChange
 final class MachineRef[S] private[scaladsl] (val asJava: machines.MachineRef[S]) {
 
   /** Returns the state machine's ID. */

@@ -13,6 +13,7 @@ import scala.reflect.ClassTag
  * A replicated, linearizable map with string keys. Each value has a revision, on which a write can
  * be made conditional. See `io.tidemark.recipes.ReplicatedMap` for the full contract.
  */
+@ApiMayChange
 final class ReplicatedMap[V] private (val asJava: recipes.ReplicatedMap[V]) {
 
   /** Returns the key's current value and revision, or `None` if the key is absent. */
@@ -47,10 +48,10 @@ final class ReplicatedMap[V] private (val asJava: recipes.ReplicatedMap[V]) {
    * Emits the keys that start with `prefix`, in sorted order. The result is not a snapshot, because
    * the map can change while it is read.
    */
-  @ApiMayChange
   def keys(prefix: String = ""): Source[String, NotUsed] = asJava.keys(prefix).asScala
 }
 
+@ApiMayChange
 object ReplicatedMap {
 
   /** Starts a map whose values are stored as JSON. Call this method on every node. */

@@ -1,5 +1,6 @@
 package io.tidemark.scaladsl
 
+import akka.annotation.ApiMayChange
 import io.tidemark.machines
 import scala.reflect.ClassTag
 
@@ -12,6 +13,7 @@ import scala.reflect.ClassTag
  * SchemaChange.toVersion(2).renameField[Paid]("amount", "cents").addField[Account]("points", 0L)
  * }}}
  */
+@ApiMayChange
 final class SchemaChange private (val asJava: machines.SchemaChange) {
 
   /** Declares a new field of `T`, which has the value `initial` when older data is read. */
@@ -50,6 +52,7 @@ final class SchemaChange private (val asJava: machines.SchemaChange) {
   private def of[T](implicit tag: ClassTag[T]): Class[T] = tag.runtimeClass.asInstanceOf[Class[T]]
 }
 
+@ApiMayChange
 object SchemaChange {
 
   /** Starts describing the changes that lead to the given version. */

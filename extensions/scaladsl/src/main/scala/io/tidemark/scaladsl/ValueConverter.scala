@@ -1,5 +1,6 @@
 package io.tidemark.scaladsl
 
+import akka.annotation.ApiMayChange
 import io.tidemark.machines
 import scala.reflect.ClassTag
 
@@ -11,8 +12,10 @@ import scala.reflect.ClassTag
  * machineType.withConverter(ValueConverter[Regex, String](_.regex, _.r))
  * }}}
  */
+@ApiMayChange
 final class ValueConverter private (val asJava: machines.ValueConverter[Any, Any])
 
+@ApiMayChange
 object ValueConverter {
 
   /** Creates a converter that stores `T` and its subclasses as `S`. Both functions must be deterministic. */

@@ -18,9 +18,11 @@ import scala.jdk.javaapi.CollectionConverters;
 
 /**
  * Hashes the contents of a state machine's state, to detect nondeterministic event handlers and
- * states that are modified in place. The leader stores the hash with each event, and each replica that applies the event compares it with the hash of its own state (M16). The algorithm is thus part of the storage format and must not
- * change. To bound the cost, the hash usually covers about 64 values and sometimes 4,096, and a
- * collection that exceeds this budget contributes only its size.
+ * states that are modified in place. The leader stores the hash with each event, and each replica
+ * that applies the event compares it with the hash of its own state (M16). The algorithm is thus
+ * part of the storage format and must not change. To bound the cost, the hash usually covers about
+ * 64 values and sometimes 4,096, and a collection that exceeds this budget contributes only its
+ * size.
  *
  * <p>Invariant: equal contents give the same hash in every JVM, regardless of collection classes
  * and of the order of sets, maps and fields. Fields that are null, zero or empty do not contribute.

@@ -1,7 +1,5 @@
 package io.tidemark.machines.internal.core;
 
-import java.util.ArrayList;
-import io.tidemark.machines.internal.core.timers.TimerCrashGuard;
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import io.tidemark.internal.coordinator.CoordinatorRequestSender;
@@ -28,12 +26,14 @@ import io.tidemark.machines.internal.MachineTypeLogic;
 import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineReply;
+import io.tidemark.machines.internal.core.timers.TimerCrashGuard;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
@@ -96,7 +96,13 @@ public final class HostedPartition<S> {
             new Class<?>[] {ReplicatedStateContext.class, ReplicatedStateLog.class},
             (proxy, method, it) -> handlePortCall(method.getName(), it));
     warnings.clear();
-    host = new MachineHost<>(logic, (ReplicatedStateContext) ports, new UUID(1, 2), TimerCrashGuard.NONE, nodeStartMs);
+    host =
+        new MachineHost<>(
+            logic,
+            (ReplicatedStateContext) ports,
+            new UUID(1, 2),
+            TimerCrashGuard.NONE,
+            nodeStartMs);
     if (stateSample != null) {
       host.readStateSample(stateSample);
     }

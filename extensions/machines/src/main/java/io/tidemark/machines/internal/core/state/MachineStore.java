@@ -99,7 +99,11 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   private boolean hasMutableStates;
 
   public MachineStore(
-      MachineLogic<S> logic, ReplicatedStateContext context, MachineProblems problems, UUID salt, long nodeStartMs) {
+      MachineLogic<S> logic,
+      ReplicatedStateContext context,
+      MachineProblems problems,
+      UUID salt,
+      long nodeStartMs) {
     this.logic = logic;
     this.context = context;
     this.empty = new EmptyStateHistory<>(logic);
@@ -110,7 +114,8 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     this.indexMemory = context.openMemoryAccount(MemoryCategory.INDEXES);
     this.loader = new MachineLoader(context, this::headOf, this);
     this.unchecked = new UncheckedMachines(loader, machineId -> headOf(machineId).offset() >= 0);
-    this.releaseCheck = new ReleaseCheck<>(logic, context, empty, problems, nodeStartMs, this::reload);
+    this.releaseCheck =
+        new ReleaseCheck<>(logic, context, empty, problems, nodeStartMs, this::reload);
   }
 
   /**

@@ -1,6 +1,5 @@
 package io.tidemark.management.internal.status.diagnosis;
 
-import java.time.Duration;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machines.internal.core.MachinesStatus;
@@ -9,6 +8,7 @@ import io.tidemark.management.internal.status.MachineReplicaReport;
 import io.tidemark.management.internal.status.NodeReport;
 import io.tidemark.management.internal.status.QuantityFormatter;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;

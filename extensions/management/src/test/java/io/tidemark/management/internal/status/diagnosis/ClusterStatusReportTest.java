@@ -98,6 +98,7 @@ class ClusterStatusReportTest {
 
   /** What the next reports of state machine replicas say about their threads. */
   private int busyPercent;
+
   private boolean startedWithoutSample;
 
   private List<GroupLag> stalled = List.of();
@@ -478,7 +479,17 @@ class ClusterStatusReportTest {
     startedWithoutSample = true;
     reportHealthyStandby(2, /* leads= */ false);
 
-    assertOnly(Kind.RELEASE_UNCHECKED, "Node 2 started machine type 'show' without a sample");
+    assertEquals(
+        List.of(Kind.RELEASE_UNCHECKED),
+        status().problems().stream()
+            .map(Problem::kind)
+            .filter(it -> it != Kind.REASSIGNMENT_WAITING)
+            .toList());
+    assertTrue(
+        status().problems().stream()
+            .anyMatch(
+                it -> it.text().startsWith("Node 2 started machine type 'show' without a sample")));
+    assertTrue(status().healthy());
   }
 
   /** Lets node 1 report these parked timers as the leader of the type's only partition. */
