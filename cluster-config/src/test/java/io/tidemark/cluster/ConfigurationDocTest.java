@@ -25,31 +25,16 @@ import org.junit.jupiter.api.Test;
 class ConfigurationDocTest {
   private static final Path PAGE = ProjectTree.path("docs/reference/configuration.md");
 
-  /** The headings of the parts on these files. */
-  private static final String NODE = "### tidemark-node.conf";
-
-  private static final String LOGGING = "### tidemark-logging.conf";
-
-  private static final String STANDALONE = "### tidemark-standalone.conf";
-
-  private static final String CLIENT = "### tidemark-client.conf";
-
-  private static final String FAILOVER = "### tidemark-failover.conf";
+  private static final String STANDALONE = "## tidemark-standalone.conf";
 
   private static final Pattern ROW = Pattern.compile("\\| `([^`]+)` \\| `([^`]*)` \\|.*");
 
-  /** Returns the values in the hand-written tables between two headings, by their paths. */
-  private static Map<String, String> documented(String fromHeading, String toHeading)
-      throws IOException {
+  /** Returns the values in the hand-written table at the end of the page, by their paths. */
+  private static Map<String, String> documentedForStandalone() throws IOException {
     String page = Files.readString(PAGE);
-    int from = page.indexOf(fromHeading);
-    int to = toHeading == null ? page.length() : page.indexOf(toHeading);
-    assertThat(from)
-        .as(() -> fromHeading + " or " + toHeading + " is missing")
-        .isGreaterThanOrEqualTo(0)
-        .isLessThan(to);
+    assertThat(page).contains(STANDALONE);
     Map<String, String> found = new TreeMap<>();
-    for (String line : page.substring(from, to).split("\n")) {
+    for (String line : page.substring(page.indexOf(STANDALONE)).split("\n")) {
       Matcher row = ROW.matcher(line);
       if (row.matches()) {
         String value = row.group(2).replace("\"\"", "");
@@ -86,7 +71,7 @@ class ConfigurationDocTest {
   }
 
   @Test
-  void every_setting_of_the_includes_for_nodes_and_clients_is_described_with_its_value()
+  void every_setting_that_only_a_standalone_node_has_is_described_with_its_value()
       throws IOException {
     Map<String, String> node = defined(resource("cluster-config", "tidemark-node.conf"));
     Map<String, String> logging = defined(resource("cluster-config", "tidemark-logging.conf"));
@@ -95,16 +80,7 @@ class ConfigurationDocTest {
     standalone.entrySet().removeAll(node.entrySet());
     standalone.entrySet().removeAll(logging.entrySet());
 
-    assertSame(node, documented(NODE, LOGGING));
-    assertSame(logging, documented(LOGGING, STANDALONE));
-    assertSame(standalone, documented(STANDALONE, CLIENT));
-    assertSame(
-        defined(resource("cluster-config", "tidemark-client.conf")), documented(CLIENT, FAILOVER));
-  }
-
-  @Test
-  void every_setting_for_fast_failover_is_described_with_its_value() throws IOException {
-    assertSame(defined(resource("failover", "tidemark-failover.conf")), documented(FAILOVER, null));
+    assertSame(standalone, documentedForStandalone());
   }
 
   @Test

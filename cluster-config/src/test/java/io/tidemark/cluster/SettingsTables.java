@@ -38,10 +38,20 @@ final class SettingsTables {
   /** These paths only register Tidemark's own classes, and are left out of the page. */
   private static final List<String> REGISTRATIONS =
       List.of(
-          "akka.actor.serialization-bindings",
+          "akka.actor",
           "tidemark.control-messages",
+          "tidemark.management.classes",
           "tidemark.modules",
           "tidemark.settings-checks");
+
+  /**
+   * Matches the settings that connect Tidemark's plugins, mailboxes and dispatchers to Akka. An
+   * application has no reason to change them, so only {@code reference.conf} explains them.
+   */
+  private static final Pattern WIRING =
+      Pattern.compile(
+          "[.-](class|mailbox-type|plugin-dispatcher|executor)$|\\.(circuit-breaker|replay-filter)\\."
+              + "|(?<!entity-)dispatcher\\.|dispatcher\\.type$|\\.journal\\.quorum\\.");
 
   private record Setting(String path, ConfigValue value) {
     boolean isUnder(String prefix) {
@@ -106,6 +116,7 @@ final class SettingsTables {
     return ConfigFactory.parseString(INHERITANCE.matcher(text).replaceAll("{")).entrySet().stream()
         .map(entry -> new Setting(entry.getKey(), entry.getValue()))
         .filter(setting -> REGISTRATIONS.stream().noneMatch(setting::isUnder))
+        .filter(setting -> !WIRING.matcher(setting.path()).find())
         .sorted(Comparator.comparingInt(setting -> setting.value().origin().lineNumber()))
         .toList();
   }

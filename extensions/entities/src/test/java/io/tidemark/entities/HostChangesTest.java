@@ -12,6 +12,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -23,6 +24,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Keeps the list of what Tidemark changes in Akka, and of the internals that it uses, complete. */
 class HostChangesTest {
   private static final Path PAGE = ProjectTree.path("docs/reference/akka-changes.md");
+  private static final Path EXTENSIONS = ProjectTree.path("extensions");
+  private static final String INTERNAL_TYPES = "Akka's internal";
   private static final String PREFIX = akka.Done.class.getPackageName() + ".";
 
   @ParameterizedTest
@@ -74,11 +77,31 @@ class HostChangesTest {
   /** Any release of Akka may change these types. Remove entries when you can, but never add one. */
   @Test
   @Tag("long")
-  void published_code_uses_exactly_the_listed_internal_types_of_the_actor_toolkit()
+  void published_code_uses_exactly_the_listed_internal_types_in_the_listed_modules()
       throws IOException, ReflectiveOperationException {
     assumeTrue(!PREFIX.contains("apache"), "The generated edition has other access modifiers");
+    Map<String, Set<String>> modulesByType = new TreeMap<>();
+    for (ProjectTree.Module module : ProjectTree.publishedModules()) {
+      String name = module.folder().startsWith(EXTENSIONS) ? module.name() : "core";
+      for (String type : internalTypesIn(module.files("src/main", ".java"))) {
+        modulesByType.computeIfAbsent(type, it -> new TreeSet<>()).add(name);
+      }
+    }
+
+    assertThat(modulesByType.keySet())
+        .containsExactlyInAnyOrderElementsOf(listedUnder(INTERNAL_TYPES));
+    for (String row : matches("(?m)^(\\| `.*)", section(INTERNAL_TYPES)).toList()) {
+      String[] columns = row.split("\\|", -1);
+      assertThat(matches("`([^`]+)`", columns[1]).flatMap(it -> modulesByType.get(it).stream()))
+          .as("the modules that use %s", columns[1])
+          .hasSameElementsAs(matches("([\\w-]+)", columns[2]).toList());
+    }
+  }
+
+  private static Set<String> internalTypesIn(List<Path> sources)
+      throws IOException, ReflectiveOperationException {
     Set<String> used = new TreeSet<>();
-    for (Path file : ProjectTree.publishedFiles(".java")) {
+    for (Path file : sources) {
       String source = Files.readString(file);
       for (String name :
           matches("\\b" + PREFIX + "([a-z0-9.]*\\.[A-Z][\\w$.]*)", source).toList()) {
@@ -97,14 +120,18 @@ class HostChangesTest {
         }
       }
     }
-
-    assertThat(internal).containsExactlyInAnyOrderElementsOf(listedUnder("Akka's internal"));
+    return internal;
   }
 
   /** Returns the names in the first column of the table whose heading begins with this text. */
   private static List<String> listedUnder(String heading) throws IOException {
-    String section = Files.readString(PAGE).split("\n## " + heading, -1)[1].split("\n## ", -1)[0];
-    return matches("(?m)^\\| ([^|]*)", section).flatMap(it -> matches("`([^`]+)`", it)).toList();
+    return matches("(?m)^\\| ([^|]*)", section(heading))
+        .flatMap(it -> matches("`([^`]+)`", it))
+        .toList();
+  }
+
+  private static String section(String heading) throws IOException {
+    return Files.readString(PAGE).split("\n## " + heading, -1)[1].split("\n## ", -1)[0];
   }
 
   /** Scala compiles a package-private type to a public class, so only its reflection can tell. */
