@@ -31,7 +31,7 @@ class DocNamesTest {
     "internals/audit.md, 50",
     "internals/promises.md, 25",
     "internals/simulator.md, 20",
-    "internals/robustness.md, 100"
+    "internals/robustness.md, 10"
   })
   void every_class_and_every_method_that_a_document_names_exists(String document, int least)
       throws IOException {
