@@ -93,12 +93,6 @@ public final class PekkoEdition {
           // Pekko needs version 2 of SLF4J, which in turn needs a newer logging backend.
           new Rule("SLF4J 1\\.7", "SLF4J 2"),
           new Rule("(slf4j-simple</artifactId>\\s*<version>)1\\.7\\.\\d+", "$12.0.20"),
-          // Two of Pekko's threads make the first use of SLF4J at once, which then prints a warning.
-          // Extensions load too late to prevent that, so the README's program starts SLF4J itself.
-          new Rule(
-              "^( +)ActorSystem<PlaceOrder> system = ",
-              "$1org.slf4j.LoggerFactory.getILoggerFactory();"
-                  + " // SLF4J warns if Pekko's threads race to start it\n$0"),
           new Rule(
               "https://doc\\.akka\\.io/docs/akka-(projection|management)/([\\d.]+|current)/",
               "https://pekko.apache.org/docs/pekko-$1/current/"),

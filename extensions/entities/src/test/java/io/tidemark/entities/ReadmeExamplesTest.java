@@ -29,10 +29,6 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.entities.EntitiesExamplesTest.Account;
 import io.tidemark.jvm.ProjectTree;
-import io.tidemark.machines.Command;
-import io.tidemark.machines.MachineRef;
-import io.tidemark.machines.MachineType;
-import io.tidemark.machines.Machines;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.io.IOException;
@@ -60,7 +56,6 @@ class ReadmeExamplesTest {
   @BeforeAll
   static void startNode(@TempDir Path dir) throws IOException {
     String journalInclude = "include required(classpath(\"tidemark-journal.conf\"))";
-    assertTrue(ProjectTree.read("README.md").contains(journalInclude));
     String resolver =
         "akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider";
     String settings =
@@ -77,26 +72,6 @@ class ReadmeExamplesTest {
   static void stopNode() {
     system.terminate();
     result(system.getWhenTerminated());
-  }
-
-  @Test
-  void the_counter_state_machine_returns_consecutive_invoice_numbers() {
-    record Add(long amount) implements Command<Long, Long> {}
-    record Added(long amount) {}
-
-    MachineType<Added, Long> counter =
-        MachineType.<Added, Long>of("counter", 0L)
-            .onCommand(
-                Add.class,
-                (total, command, effects) ->
-                    effects.persist(new Added(command.amount())).thenReply(newTotal -> newTotal))
-            .onEvent(Added.class, (total, event) -> total + event.amount());
-
-    MachineRef<Long> invoices = Machines.get(system).init(counter).refFor("invoices");
-    CompletionStage<Long> invoiceNumber = invoices.ask(new Add(1));
-
-    assertEquals(1, result(invoiceNumber));
-    assertEquals(2, result(invoices.ask(new Add(1))));
   }
 
   @Test
@@ -189,7 +164,7 @@ class ReadmeExamplesTest {
 
     List<String> examples = blocks("java").stream().skip(1).toList();
 
-    assertEquals(2, examples.size());
+    assertEquals(1, examples.size());
     for (String example : examples) {
       assertTrue(source.replaceAll("\\s", "").contains(example.replaceAll("\\s", "")), example);
     }

@@ -28,7 +28,7 @@ import picocli.CommandLine.Mixin;
 @Command(
     name = "start",
     description = {
-      "Launches the README's counter on one new node, and then the same counter on Akka without"
+      "Launches a counter state machine on one new node, and then the same counter on Akka without"
           + " Tidemark, and reports the time until the first reply of each.",
       "The JVMs get no options except --node-option. --flush and --security have no effect."
     })

@@ -6,7 +6,7 @@ import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
 
-/** Runs the README's counter on a new single node, and prints its first reply. */
+/** Runs a counter state machine on a new single node, and prints its first reply. */
 public final class TidemarkCounterApplication {
   /**
    * The README's configuration with entities and fast failover. The port and the protocol are

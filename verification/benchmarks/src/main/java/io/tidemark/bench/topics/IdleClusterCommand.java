@@ -41,7 +41,7 @@ public final class IdleClusterCommand implements Callable<Integer> {
   private static final int WINDOWS = 5;
   private static final List<String> JVM = List.of("-XX:-UseDynamicNumberOfCompilerThreads");
 
-  /** In the comparison, Tidemark's nodes host one state machine type, as in the README. */
+  /** In the comparison, Tidemark's nodes host one state machine type. */
   private static final List<String> JVM_WITH_STATE_MACHINE =
       List.of(
           JVM.get(0), "-Dakka.extensions.0=" + SequentialCommandWorkload.OnNode.class.getName());
