@@ -21,6 +21,7 @@ import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
+import io.tidemark.internal.standby.NodeStart;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.machines.internal.ConfiguredTimerCrashGuard;
 import io.tidemark.machines.internal.ExternalSessions;
@@ -228,10 +229,11 @@ public final class Machines implements Extension {
                 logic.settings().version(),
                 type.storage().eventRetention().toMillis(),
                 logic.settings().idempotencyMs()));
+    NodeStart nodeStart = standbys.nodeStart();
     standbys.host(
         declaredTopic,
         ApplicationDispatcher.ID,
-        host -> new MachineHost<>(logic, host, UUID.randomUUID(), crashGuard, system.startTime()));
+        host -> new MachineHost<>(logic, host, UUID.randomUUID(), crashGuard, nodeStart));
     return new MachineSet<>(
         system, logic, clientForTopic.apply(type.topic()), declaredTopic, timeout);
   }

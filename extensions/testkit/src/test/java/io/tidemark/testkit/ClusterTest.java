@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.Done;
 import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
+import io.tidemark.client.NewTopic;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionDescription;
@@ -121,7 +122,11 @@ class ClusterTest {
     assertEquals(3_300, records.acknowledged());
   }
 
-  /** What another node knows of the topic when that node's actor system is about to end. */
+  /**
+   * Describes the topic through another node when this node's actor system is about to terminate.
+   * The other node's metadata may lag, so the client first makes a change, after which its view
+   * includes everything that was committed before.
+   */
   private CompletableFuture<TopicDescription> describeWhenEnding(int id) {
     int other = LocalCluster.IDS.stream().filter(it -> it != id).findFirst().orElseThrow();
     CompletableFuture<TopicDescription> described = new CompletableFuture<>();
@@ -134,7 +139,8 @@ class ClusterTest {
             "describe",
             () ->
                 client
-                    .describeTopic(topic)
+                    .ensureTopic(NewTopic.of(topic + "-later", 1))
+                    .thenCompose(created -> client.describeTopic(topic))
                     .thenApply(
                         found -> {
                           described.complete(found);

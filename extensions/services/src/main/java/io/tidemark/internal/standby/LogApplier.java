@@ -206,6 +206,7 @@ final class LogApplier
     loader = null;
     checkpoints.invalidate();
     if (reason != null) {
+      state.handleCheckpointDiscarded();
       logFullReplay(reason);
     }
   }

@@ -167,6 +167,9 @@ public interface ReplicatedState {
    */
   default void readStateSample(ByteBuffer sample) {}
 
+  /** Learns that there was a checkpoint, but that neither it nor its sample matches the log. */
+  default void handleCheckpointDiscarded() {}
+
   /**
    * Returns whether this release computes the same states as the previous release. Until the check
    * has passed, the node is not ready, and the previous release's checkpoint is not replaced.

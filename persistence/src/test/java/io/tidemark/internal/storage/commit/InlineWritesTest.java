@@ -44,8 +44,8 @@ class InlineWritesTest {
 
   @Test
   void space_is_zero_filled_only_after_small_writes() throws IOException {
-    assertThat(preallocatedBytesAfterWrite("small", 10_000)).isGreaterThan(100_000);
-    assertEquals(0, preallocatedBytesAfterWrite("medium", 40_000));
+    assertThat(preallocatedBytesAfterWrite("small", 5_000)).isGreaterThan(100_000);
+    assertEquals(0, preallocatedBytesAfterWrite("medium", 10_000));
   }
 
   /** An application's actor may persist hundreds of events at once. */

@@ -5,6 +5,7 @@ import io.tidemark.internal.protocol.MachineOperation;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.standby.NodeStart;
 import io.tidemark.internal.standby.ReleaseCheckStatus;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -67,22 +68,16 @@ public final class MachineHost<S> implements ReplicatedState {
    *     collide
    */
   public MachineHost(MachineLogic<S> logic, ReplicatedStateContext context, UUID salt) {
-    this(logic, context, salt, TimerCrashGuard.NONE, /* nodeStartMs= */ Long.MIN_VALUE);
+    this(logic, context, salt, TimerCrashGuard.NONE, NodeStart.BEFORE_ALL_RECORDS);
   }
 
-  /**
-   * Creates the host of a node's replica.
-   *
-   * @param nodeStartMs when the node started, in ms since the epoch. Older records may have been
-   *     written by another release of the application
-   */
   public MachineHost(
       MachineLogic<S> logic,
       ReplicatedStateContext context,
       UUID salt,
       TimerCrashGuard crashGuard,
-      long nodeStartMs) {
-    this.parts = new MachineHostComponents<>(logic, context, salt, crashGuard, nodeStartMs);
+      NodeStart nodeStart) {
+    this.parts = new MachineHostComponents<>(logic, context, salt, crashGuard, nodeStart);
     this.logic = logic;
     this.context = context;
     this.store = parts.store;
@@ -344,6 +339,11 @@ public final class MachineHost<S> implements ReplicatedState {
   @Override
   public void readStateSample(ByteBuffer sample) {
     store.readStateSample(sample);
+  }
+
+  @Override
+  public void handleCheckpointDiscarded() {
+    store.handleCheckpointDiscarded();
   }
 
   @Override

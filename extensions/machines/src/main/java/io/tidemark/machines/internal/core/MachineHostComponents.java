@@ -1,6 +1,7 @@
 package io.tidemark.machines.internal.core;
 
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.standby.NodeStart;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.machines.internal.core.idempotency.IdempotencyKeys;
 import io.tidemark.machines.internal.core.lists.MachineLists;
@@ -47,12 +48,12 @@ public final class MachineHostComponents<S> {
       ReplicatedStateContext context,
       UUID salt,
       TimerCrashGuard crashGuard,
-      long nodeStartMs) {
+      NodeStart nodeStart) {
     this.crashGuard = crashGuard;
     this.logic = logic;
     this.context = context;
     this.problems = new MachineProblems(context);
-    this.store = new MachineStore<>(logic, context, problems, salt, nodeStartMs);
+    this.store = new MachineStore<>(logic, context, problems, salt, nodeStart);
     this.handoff = new LeadershipHandoff(logic, context, store, problems);
     this.lists = new MachineLists<>(logic, context, store, problems);
     this.clusterTime = new MonotonicClusterTime(context);

@@ -16,8 +16,8 @@ import java.util.Map;
  *     leader since it loaded the partition
  * @param divergences how often the state that this replica computed differed from the hash or
  *     snapshot that the leader had logged (M16)
- * @param startedWithoutSample whether the release check could not compare any whole state when this
- *     replica started, although there were older records (M27)
+ * @param startedWithoutSample whether the release check had no current sample of states when this
+ *     replica started, as after a crash (M27)
  * @param unavailable the number of state machines whose state this replica cannot compute, for
  *     example because an event handler throws (M15)
  * @param problems error descriptions by state machine ID, for up to 10 unavailable state machines

@@ -15,6 +15,7 @@ import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.internal.standby.NodeStart;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.standby.ReplicatedStateLog;
 import io.tidemark.internal.standby.TimeSlice;
@@ -74,17 +75,22 @@ public final class HostedPartition<S> {
 
   /** Another process loads the committed records, and leads. */
   public void lead(MachineType<?, S> type) {
-    lead(type, null);
+    lead(type, null, /* isGraceful= */ false);
   }
 
   /** Like {@link #lead(MachineType)}, after a graceful shutdown that leaves a sample of states. */
   void leadAfterShutdown(MachineType<?, S> type) {
-    CheckpointWriter checkpoint = new CheckpointWriter();
-    host.writeCheckpoint(checkpoint);
-    lead(type, checkpoint.finish(new StateCheckpoint.Origin("", "", applied, 0)).sample());
+    lead(type, takeSample(), /* isGraceful= */ true);
   }
 
-  private void lead(MachineType<?, S> type, ByteBuffer stateSample) {
+  ByteBuffer takeSample() {
+    CheckpointWriter checkpoint = new CheckpointWriter();
+    host.writeCheckpoint(checkpoint);
+    return checkpoint.finish(new StateCheckpoint.Origin("", "", applied, 0)).sample();
+  }
+
+  /** Starts another process with a sample, or with null for none. */
+  void lead(MachineType<?, S> type, ByteBuffer stateSample, boolean isGraceful) {
     reads.clear();
     end = applied;
     log.tailMap(end).clear();
@@ -102,7 +108,7 @@ public final class HostedPartition<S> {
             (ReplicatedStateContext) ports,
             new UUID(1, 2),
             TimerCrashGuard.NONE,
-            nodeStartMs);
+            new NodeStart(nodeStartMs, isGraceful));
     if (stateSample != null) {
       host.readStateSample(stateSample);
     }

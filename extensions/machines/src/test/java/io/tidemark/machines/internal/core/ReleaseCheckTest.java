@@ -8,6 +8,7 @@ import io.tidemark.internal.standby.ReleaseCheckStatus;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.SchemaChange;
+import java.nio.ByteBuffer;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -123,19 +124,39 @@ class ReleaseCheckTest {
     assertThat(deployAfterCrash(ledgers(LARGE, 1))).isEqualTo(PASSED);
     partition.settle();
 
-    assertThat(partition.warnings).singleElement().asString().contains("had no sample");
+    assertThat(partition.warnings)
+        .singleElement()
+        .asString()
+        .contains("had no current sample", "tidemark.skip-release-check");
     assertThat(partition.host.status().startedWithoutSample()).isTrue();
   }
 
   @Test
-  void a_graceful_restart_and_a_declared_change_report_no_missing_sample() {
-    var declared = ledgers(1, 1).withSchemaChange(SchemaChange.toVersion(2).allowStateChanges());
+  void a_crash_is_reported_although_an_earlier_checkpoint_has_a_sample() {
+    partition.lead(ledgers(LARGE, 0));
+    pay(100);
+    ByteBuffer earlierSample = partition.takeSample();
+    pay(100);
+
+    partition.lead(ledgers(LARGE, 0), earlierSample, /* isGraceful= */ false);
+    partition.settle();
+
+    assertThat(partition.host.status().startedWithoutSample()).isTrue();
+  }
+
+  @Test
+  void a_graceful_restart_without_a_sample_is_reported_only_if_its_checkpoint_was_discarded() {
     payWith(ledgers(1, 0));
 
-    for (var release : List.of(ledgers(1, 0), declared)) {
-      assertThat(deploy(release)).isEqualTo(PASSED);
-      assertThat(partition.host.status().startedWithoutSample()).isFalse();
-    }
+    // The type is new on this node, as in a rolling deployment that adds it.
+    partition.lead(ledgers(1, 0), /* stateSample= */ null, /* isGraceful= */ true);
+    partition.settle();
+    assertThat(partition.host.status().startedWithoutSample()).isFalse();
+
+    partition.lead(ledgers(1, 0), /* stateSample= */ null, /* isGraceful= */ true);
+    partition.host.handleCheckpointDiscarded();
+    partition.settle();
+    assertThat(partition.host.status().startedWithoutSample()).isTrue();
   }
 
   @Test

@@ -23,6 +23,7 @@ import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.standby.InitialLoadTracker;
+import io.tidemark.internal.standby.NodeStart;
 import io.tidemark.internal.standby.ReleaseCheckStatus;
 import io.tidemark.internal.standby.ReplicatedState;
 import io.tidemark.internal.standby.ReplicatedStateContext;
@@ -31,6 +32,7 @@ import io.tidemark.internal.standby.StandbySet;
 import io.tidemark.internal.standby.StandbyStatus;
 import io.tidemark.internal.standby.checkpoint.CheckpointScheduler;
 import io.tidemark.internal.storage.LocalStorage;
+import io.tidemark.internal.storage.directory.StorageDirectory;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import java.util.ArrayList;
@@ -171,6 +173,12 @@ public final class StandbyHost implements NodeObserver {
   public SessionClient client(String topic) {
     return clients.computeIfAbsent(
         topic, it -> new SessionClient(system, nodes, it, node.brokerId()));
+  }
+
+  public NodeStart nodeStart() {
+    StorageDirectory.StartCondition condition = node.storage().directory().startCondition();
+    return new NodeStart(
+        system.startTime(), condition == StorageDirectory.StartCondition.CLEAN_SHUTDOWN);
   }
 
   /** Returns the status that each local standby last reported, without blocking. */

@@ -7,6 +7,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.NodeStart;
 import io.tidemark.internal.standby.ReleaseCheckStatus;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.stream.CheckpointReader;
@@ -103,7 +104,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
       ReplicatedStateContext context,
       MachineProblems problems,
       UUID salt,
-      long nodeStartMs) {
+      NodeStart nodeStart) {
     this.logic = logic;
     this.context = context;
     this.empty = new EmptyStateHistory<>(logic);
@@ -115,7 +116,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     this.loader = new MachineLoader(context, this::headOf, this);
     this.unchecked = new UncheckedMachines(loader, machineId -> headOf(machineId).offset() >= 0);
     this.releaseCheck =
-        new ReleaseCheck<>(logic, context, empty, problems, nodeStartMs, this::reload);
+        new ReleaseCheck<>(logic, context, empty, problems, nodeStart, this::reload);
   }
 
   /**
@@ -596,7 +597,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     return releaseCheck.status();
   }
 
-  /** Returns whether the release check has passed although it could not compare a whole state. */
+  /** Returns whether the release check has passed without a current sample of states. */
   public boolean hasStartedWithoutSample() {
     return releaseCheck.hasPassedWithoutSample();
   }
@@ -612,6 +613,10 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
     releaseCheck.setSample(sample);
     // Only cached states are sampled, so the next sample would otherwise lack these if they idle.
     sample.entries().forEach(it -> unchecked.add(it.machineId()));
+  }
+
+  public void handleCheckpointDiscarded() {
+    releaseCheck.handleSampleDiscarded();
   }
 
   /** Saves all state machines as passivated, and a sample of their states for the next release. */

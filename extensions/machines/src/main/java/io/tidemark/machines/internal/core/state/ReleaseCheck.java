@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.record.Record;
+import io.tidemark.internal.standby.NodeStart;
 import io.tidemark.internal.standby.ReleaseCheckStatus;
 import io.tidemark.internal.standby.ReplicatedStateContext;
 import io.tidemark.internal.stream.StreamHead;
@@ -32,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * previous process's {@link StateSample} up to the sampled offset, and compares the whole states. A
  * replica that has crashed or has an empty disk may have no sample, so the check also fails if a
  * state machine that is loaded during the start differs from the hashes in its events (M16). Those
- * hashes leave out large collections, so a check that passes without a sample tells the operator.
+ * hashes leave out large collections, so a check that passes without a current sample tells the
+ * operator.
  *
  * <p>Invariant: the status changes only once. A failure is final even if the leader repairs the
  * affected state machines, because they are only examples of what the release would change.
@@ -50,9 +52,7 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
   /** Makes the store compute a state again, so that it notices {@link #findDifferenceAt}. */
   private final Consumer<String> reload;
 
-  /** When this node started, in ms since the epoch. Older records may be from another release. */
-  private final long nodeStartMs;
-
+  private final NodeStart nodeStart;
   private final MachineProblems problems;
   private final MachineLoader loader;
   private final Map<String, StateSample.Entry> uncompared = new LinkedHashMap<>();
@@ -64,18 +64,16 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
   private ReleaseCheckStatus status = ReleaseCheckStatus.RUNNING;
   private int sampleVersion;
   private boolean hasRecordsFromBeforeStart;
-
-  /** Whether a sampled state has been compared, or the sample is deliberately ignored. */
-  private boolean hasUsedSample;
+  private boolean isSampleDiscarded;
 
   ReleaseCheck(
       MachineLogic<S> logic,
       ReplicatedStateContext context,
       EmptyStateHistory<S> emptyStates,
       MachineProblems problems,
-      long nodeStartMs,
+      NodeStart nodeStart,
       Consumer<String> reload) {
-    this.nodeStartMs = nodeStartMs;
+    this.nodeStart = nodeStart;
     this.logic = logic;
     this.context = context;
     this.emptyStates = emptyStates;
@@ -104,23 +102,28 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
     sampleVersion = sample.version();
     if (isEnforced() && logic.settings().expectsSameStatesAs(sample.version())) {
       sample.entries().forEach(it -> uncompared.put(it.machineId(), it));
-    } else {
-      hasUsedSample = true;
     }
+  }
+
+  void handleSampleDiscarded() {
+    isSampleDiscarded = true;
   }
 
   /** Notes a state machine's record that the replica has read from its log. */
   void handleApplied(Record record) {
     hasRecordsFromBeforeStart |=
-        status == ReleaseCheckStatus.RUNNING && record.timestamp() < nodeStartMs;
+        status == ReleaseCheckStatus.RUNNING && record.timestamp() < nodeStart.timestampMs();
   }
 
-  /** Returns whether the check has passed although it could not compare any whole state. */
+  /**
+   * Returns whether the check has passed although no sample covered the previous process's last
+   * records. After a crash, a sample from an earlier checkpoint does not cover them.
+   */
   boolean hasPassedWithoutSample() {
     return status == ReleaseCheckStatus.PASSED
         && isEnforced()
         && hasRecordsFromBeforeStart
-        && !hasUsedSample;
+        && (isSampleDiscarded || !nodeStart.followsGracefulShutdown());
   }
 
   private boolean isEnforced() {
@@ -161,7 +164,8 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
       status = ReleaseCheckStatus.PASSED;
       if (hasPassedWithoutSample()) {
         context.warn(
-            "the release check had no sample of states, as after a crash or with a new disk, and has compared only hashes, which leave out large collections. If this start also changed an event handler, confirmed states may have changed unnoticed. If the code is unchanged, there is nothing to do");
+            "the release check had no current sample of states, as after a crash or with a new disk, and the hashes in events leave out large collections. If the code is unchanged, there is nothing to do. If this start also changed an event handler, confirmed states may have changed: stop all nodes, and start the previous release with \"%s\" in %s"
+                .formatted(logic.name(), ReleaseCompatibility.SKIP_SETTING));
       }
     }
   }
@@ -169,7 +173,6 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
   @Override
   public void handleLoaded(String machineId, Collection<Record> records) {
     StateSample.Entry sampled = requireNonNull(uncompared.remove(machineId), "it is loaded once");
-    hasUsedSample = true;
     MachineInstance<S> replayed =
         new MachineInstance<>(logic, emptyStates, emptyStates.stateOf(machineId));
     records.forEach(replayed::apply);

@@ -83,13 +83,11 @@ final class MachineDiagnosis {
         .forEach((type, affected) -> problems.add(describeBlocked(type, affected)));
     groupFaultyByType(replicas, Replica::isSaturatedLeader)
         .forEach((type, affected) -> problems.add(describeSaturated(type, affected)));
-    groupFaultyByType(replicas, Replica::hasRecentlyStartedWithoutSample)
-        .forEach(
-            (type, affected) ->
-                problems.add(
-                    Kind.RELEASE_UNCHECKED.of(
-                        "%s started machine type '%s' without a sample of states, so the release check may have missed a changed event handler.",
-                        QuantityFormatter.capitalize(formatNodes(affected)), type)));
+    List<Replica> unchecked =
+        replicas.stream().filter(Replica::hasRecentlyStartedWithoutSample).toList();
+    if (!unchecked.isEmpty()) {
+      problems.add(describeUnchecked(unchecked));
+    }
     notStarted.forEach(
         (type, nodes) ->
             problems.add(
@@ -112,6 +110,18 @@ final class MachineDiagnosis {
 
   private static String formatNodes(List<Replica> replicas) {
     return QuantityFormatter.nodes(replicas.stream().map(Replica::node).distinct().toList());
+  }
+
+  /** Describes a start without a sample once for all types, because a crash affects them alike. */
+  private static Problem describeUnchecked(List<Replica> replicas) {
+    return Kind.RELEASE_UNCHECKED.of(
+        "%s started without a current sample of states, so the release check may have missed a changed event handler of these machine types: %s.",
+        QuantityFormatter.capitalize(formatNodes(replicas)),
+        replicas.stream()
+            .map(it -> it.state().type())
+            .distinct()
+            .sorted()
+            .collect(Collectors.joining(", ")));
   }
 
   /** Describes the problem that these replicas cannot serve some of a type's state machines. */

@@ -143,7 +143,7 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
         "Topics and state machines are not affected. Restart the node at that address. If it is gone for good, down it with Akka's Cluster.down, JMX or Akka Management."),
     RELEASE_UNCHECKED(
         Severity.INFO,
-        "If the application's code is unchanged, there is nothing to do. If an event handler has changed, roll back, because confirmed states may differ. This notice ends after a day, or with a graceful restart."),
+        "If the application's code is unchanged, there is nothing to do. If an event handler has changed, confirmed states may differ: stop all nodes, and start the previous release with tidemark.skip-release-check. Do not roll back one node at a time. This notice ends after a day, or with a graceful restart."),
     VOTERS_SETTING_OUTDATED(
         Severity.INFO, "List three nodes in that setting before the node's next start."),
     BACKUP_OVERDUE(

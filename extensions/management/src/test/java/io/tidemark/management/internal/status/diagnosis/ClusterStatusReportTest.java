@@ -488,7 +488,7 @@ class ClusterStatusReportTest {
     assertTrue(
         status().problems().stream()
             .anyMatch(
-                it -> it.text().startsWith("Node 2 started machine type 'show' without a sample")));
+                it -> it.text().matches("Node 2 started without a current sample .*: show.")));
     assertTrue(status().healthy());
   }
 
