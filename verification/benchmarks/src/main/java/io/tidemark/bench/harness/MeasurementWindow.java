@@ -67,7 +67,7 @@ public record MeasurementWindow(
   }
 
   /** Waits until an operation has been acknowledged or has failed. */
-  private static void awaitFirstResult(BenchCluster cluster, AckRecorder tally)
+  public static void awaitFirstResult(BenchCluster cluster, AckRecorder tally)
       throws InterruptedException {
     long until = System.nanoTime() + TIMEOUT_NANOS;
     while (tally.acknowledged() == 0 && tally.failed() == 0) {

@@ -122,6 +122,7 @@ public final class CompactionCommand implements Callable<Integer> {
   private void measureDisk(
       BenchCluster bench, TopicDescription topic, AckRecorder tally, RunResults figures)
       throws InterruptedException {
+    MeasurementWindow.awaitFirstResult(bench, tally);
     bench.progress().printMessage("overwriting for " + (time.warmup() + time.seconds()) + " s");
     bench.pauseUntil(System.nanoTime() + TimeUnit.SECONDS.toNanos(time.warmup()));
     tally.takeLatencies();
