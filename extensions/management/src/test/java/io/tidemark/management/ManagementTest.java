@@ -41,6 +41,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.regex.Matcher;
@@ -106,6 +107,14 @@ class ManagementTest {
     return polling().until(() -> scrape(), condition);
   }
 
+  /**
+   * Waits for a scrape that passes all assertions. A scrape reads one meter after another, so it
+   * can show a change in some meters and not yet in others.
+   */
+  private void awaitAsserted(Consumer<Map<String, Double>> assertions) {
+    polling().untilAsserted(() -> assertions.accept(scrape()));
+  }
+
   private static ConditionFactory polling() {
     return Awaitility.await()
         .pollInSameThread()
@@ -125,47 +134,50 @@ class ManagementTest {
     TIDEMARK.createTopic("orders", 6);
     write();
 
-    Map<String, Double> healthy =
-        await(it -> it.get("tidemark_partitions") == 6 && it.get("tidemark_leaders") == 6);
-    assertEquals(1, healthy.get("tidemark_controller_active"));
-    assertEquals(3, healthy.get("tidemark_brokers"));
-    double levels = 3 * BuildVersion.CURRENT.maxLevel();
-    assertEquals(
-        levels,
-        healthy.get(
-            "tidemark_feature_level_supported{version=\"%s\"}"
-                .formatted(BuildVersion.CURRENT.version())));
-    await(it -> it.get("tidemark_feature_level") == levels);
-    assertEquals(3, healthy.get("tidemark_ready"));
-    assertEquals(18, healthy.get("tidemark_replicas"));
-    await(it -> it.get("tidemark_partitions_under_replicated") == 0);
-    assertThat(healthy.get("tidemark_requests_seconds_count{request=\"Produce\"}"))
-        .isNotNaN()
-        .isGreaterThan(0);
-    assertThat(healthy.get("tidemark_request_records_bytes_total{request=\"Produce\"}"))
-        .isNotNaN()
-        .isGreaterThan(0);
-    await(
-        it ->
-            it.get("tidemark_requests_seconds_count{request=\"Produce\"}")
-                .equals(
-                    it.get(
-                        "tidemark_request_duration_seconds_bucket{request=\"Produce\",le=\"+Inf\"}")));
-    assertThat(healthy.get("tidemark_disk_free_bytes")).isNotNaN().isGreaterThan(0);
+    awaitAsserted(
+        healthy -> {
+          assertEquals(6, healthy.get("tidemark_partitions"));
+          assertEquals(6, healthy.get("tidemark_leaders"));
+          assertEquals(1, healthy.get("tidemark_controller_active"));
+          assertEquals(3, healthy.get("tidemark_brokers"));
+          double levels = 3 * BuildVersion.CURRENT.maxLevel();
+          assertEquals(
+              levels,
+              healthy.get(
+                  "tidemark_feature_level_supported{version=\"%s\"}"
+                      .formatted(BuildVersion.CURRENT.version())));
+          assertEquals(levels, healthy.get("tidemark_feature_level"));
+          assertEquals(3, healthy.get("tidemark_ready"));
+          assertEquals(18, healthy.get("tidemark_replicas"));
+          assertEquals(0, healthy.get("tidemark_partitions_under_replicated"));
+          assertThat(healthy.get("tidemark_requests_seconds_count{request=\"Produce\"}"))
+              .isNotNaN()
+              .isGreaterThan(0);
+          assertThat(healthy.get("tidemark_request_records_bytes_total{request=\"Produce\"}"))
+              .isNotNaN()
+              .isGreaterThan(0);
+          assertEquals(
+              healthy.get("tidemark_requests_seconds_count{request=\"Produce\"}"),
+              healthy.get(
+                  "tidemark_request_duration_seconds_bucket{request=\"Produce\",le=\"+Inf\"}"));
+          assertThat(healthy.get("tidemark_disk_free_bytes")).isNotNaN().isGreaterThan(0);
+        });
 
     int killed = Tidemark.get(TIDEMARK.node(1)).isController() ? 2 : 1;
     registries.remove(killed - 1);
     TIDEMARK.kill(killed);
 
-    Map<String, Double> degraded = await(it -> it.get("tidemark_partitions_under_replicated") == 6);
-    assertEquals(1, degraded.get("tidemark_brokers_fenced"));
-    assertEquals(0, degraded.get("tidemark_partitions_offline"));
-    assertThat(degraded.get("tidemark_isr_shrinks_total"))
-        .as(degraded::toString)
-        .isNotNaN()
-        .isGreaterThanOrEqualTo(6);
-    assertThat(degraded.get("tidemark_leader_elections_total")).isNotNaN().isGreaterThan(0);
-    assertEquals(0, degraded.get("tidemark_leader_elections_unclean_total"));
+    awaitAsserted(
+        degraded -> {
+          assertEquals(6, degraded.get("tidemark_partitions_under_replicated"));
+          assertEquals(1, degraded.get("tidemark_brokers_fenced"));
+          assertEquals(0, degraded.get("tidemark_partitions_offline"));
+          assertThat(degraded.get("tidemark_isr_shrinks_total"))
+              .isNotNaN()
+              .isGreaterThanOrEqualTo(6);
+          assertThat(degraded.get("tidemark_leader_elections_total")).isNotNaN().isGreaterThan(0);
+          assertEquals(0, degraded.get("tidemark_leader_elections_unclean_total"));
+        });
     TIDEMARK.restart(killed);
     await(it -> it.get("tidemark_partitions_under_replicated") == 0);
     bind(killed);
