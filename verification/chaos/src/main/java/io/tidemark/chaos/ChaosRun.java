@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
+import io.tidemark.bench.workload.RepeatingTask;
 import io.tidemark.chaos.coreonly.CoreOnlyNodes;
 import io.tidemark.chaos.fault.ChaosFault;
 import io.tidemark.chaos.fault.FaultEpisode;
@@ -14,7 +15,6 @@ import io.tidemark.chaos.fault.Nemesis;
 import io.tidemark.chaos.fault.ShutdownRecorder;
 import io.tidemark.chaos.workload.ChaosWorkload;
 import io.tidemark.chaos.workload.OperationTimeline;
-import io.tidemark.chaos.workload.RepeatingTask;
 import io.tidemark.chaos.workload.ViolationKind;
 import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.internal.cli.local.ProcessCluster;

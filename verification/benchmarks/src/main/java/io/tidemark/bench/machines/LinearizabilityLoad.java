@@ -6,6 +6,7 @@ import static io.tidemark.internal.cli.local.BlockingRequests.await;
 import io.tidemark.bench.machines.MapOperation.CompareAndSet;
 import io.tidemark.bench.machines.MapOperation.Get;
 import io.tidemark.bench.machines.MapOperation.Put;
+import io.tidemark.bench.workload.RepeatingTask;
 import io.tidemark.internal.cli.local.BlockingRequests;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.machines.MachineException;
@@ -24,9 +25,7 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.FutureTask;
 import java.util.concurrent.ThreadLocalRandom;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 
@@ -43,8 +42,7 @@ import java.util.function.Function;
 public final class LinearizabilityLoad {
   private static final int OPERATIONS_PER_KEY = 200;
   private static final int LOCK_LANE = -1;
-  private static final long PAUSE_MILLIS = 20;
-  private static final long STOP_SECONDS = 150;
+  private static final Duration PAUSE = Duration.ofMillis(20);
   private static final Duration TIME_TO_LIVE = Duration.ofSeconds(2);
 
   /** Is told of each call that has ended. */
@@ -58,17 +56,13 @@ public final class LinearizabilityLoad {
     default void failed(MachineException failure) {}
   }
 
-  private interface Step {
-    void run() throws Exception;
-  }
-
   private final OperationHistory keys = new OperationHistory();
   private final OperationHistory locks = new OperationHistory();
   private final AtomicLong mapOperations = new AtomicLong();
   private final AtomicLong lockOperations = new AtomicLong();
   private final AtomicLong values = new AtomicLong();
   private final List<MapCaller> callers = new ArrayList<>();
-  private final List<FutureTask<Void>> threads = new ArrayList<>();
+  private final List<RepeatingTask> tasks = new ArrayList<>();
   private final Observer observer;
   private volatile boolean stopped;
 
@@ -84,25 +78,18 @@ public final class LinearizabilityLoad {
       MapCaller caller = new MapCaller(i, BenchMachinesExtension.map(machines, partitions));
       Locks own = Locks.of(cluster.system(), machines);
       callers.add(caller);
-      repeat("map-caller-" + i, caller::callAny);
-      repeat("lock-caller-" + i, () -> holdOnce(own));
+      tasks.add(new RepeatingTask("map-caller-" + i, PAUSE, caller::callAny));
+      tasks.add(new RepeatingTask("lock-caller-" + i, PAUSE, () -> holdOnce(own)));
     }
   }
 
-  private void repeat(String name, Step step) {
-    FutureTask<Void> task =
-        new FutureTask<>(
-            () -> {
-              while (!stopped) {
-                step.run();
-                Thread.sleep(PAUSE_MILLIS);
-              }
-              return null;
-            });
-    Thread thread = new Thread(task, name);
-    thread.setDaemon(true);
-    thread.start();
-    threads.add(task);
+  /**
+   * Returns the result of a call, however long an outage delays it. A call fails by itself after
+   * the client's timeout, and an earlier timeout of our own would end the caller.
+   */
+  private static <T> T awaitOutcome(CompletionStage<T> call) throws Exception {
+    call.handle((result, failure) -> null).toCompletableFuture().get();
+    return await(call);
   }
 
   private void holdOnce(Locks own) throws Exception {
@@ -119,12 +106,12 @@ public final class LinearizabilityLoad {
     }
     long token = await(granted);
     locks.add(name, new LockOperation.Acquire(token), requestedAtNanos, System.nanoTime());
-    Thread.sleep(PAUSE_MILLIS);
+    Thread.sleep(PAUSE.toMillis());
     long now = System.nanoTime();
     long heldAt = lock.isHeld() ? now : requestedAtNanos;
     long end = OperationHistory.NEVER;
     try {
-      await(lock.release());
+      awaitOutcome(lock.release());
       end = System.nanoTime();
       observer.succeeded(LOCK_LANE, now);
     } catch (MachineException e) {
@@ -146,8 +133,8 @@ public final class LinearizabilityLoad {
   /** Returns each key or lock whose history is not linearizable, with its operations. */
   public Map<String, String> stopAndCheck() throws Exception {
     stopped = true;
-    for (FutureTask<Void> thread : threads) {
-      thread.get(STOP_SECONDS, TimeUnit.SECONDS);
+    for (RepeatingTask task : tasks) {
+      task.stop();
     }
     // Without these reads, a key could lose its last write unnoticed.
     for (String key : keys.keys()) {
@@ -235,7 +222,7 @@ public final class LinearizabilityLoad {
         Function<Optional<R>, MapOperation> operation)
         throws Exception {
       try {
-        Optional<R> result = Optional.of(await(call));
+        Optional<R> result = Optional.of(awaitOutcome(call));
         keys.add(key, operation.apply(result), start, System.nanoTime());
         observer.succeeded(lane, failingSince.orElse(start));
         failingSince = OptionalLong.empty();

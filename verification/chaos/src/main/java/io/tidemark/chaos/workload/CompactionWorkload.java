@@ -3,6 +3,7 @@ package io.tidemark.chaos.workload;
 import static io.tidemark.chaos.workload.CheckedTopic.PARTITIONS;
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
+import io.tidemark.bench.workload.RepeatingTask;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.Table;

@@ -5,6 +5,7 @@ import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import akka.stream.RestartSettings;
 import akka.stream.javadsl.Sink;
+import io.tidemark.bench.workload.RepeatingTask;
 import io.tidemark.client.CommittableMessage;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.Producer;

@@ -4,6 +4,7 @@ import static io.tidemark.chaos.workload.CheckedTopic.PARTITIONS;
 
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
+import io.tidemark.bench.workload.RepeatingTask;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import java.time.Duration;
 import java.util.List;

@@ -2,6 +2,7 @@ package io.tidemark.chaos.workload;
 
 import static io.tidemark.chaos.workload.CheckedTopic.PARTITIONS;
 
+import io.tidemark.bench.workload.RepeatingTask;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import java.lang.reflect.Field;
 import java.time.Duration;

@@ -4,6 +4,7 @@ import static io.tidemark.chaos.workload.CheckedTopic.PARTITIONS;
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
 import akka.stream.javadsl.Sink;
+import io.tidemark.bench.workload.RepeatingTask;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.Producer;
 import io.tidemark.client.Subscriptions;
