@@ -18,7 +18,6 @@ import java.util.function.Supplier;
  * therefore served only if that header has an IP address, or a name from the node's configuration.
  */
 public final class AllowedHosts {
-  private static final String SETTING = "tidemark.management.allowed-hosts";
   private static final List<String> OWN_NAME_SETTINGS =
       List.of("akka.management.http.hostname", "akka.remote.artery.canonical.hostname");
 
@@ -26,7 +25,7 @@ public final class AllowedHosts {
 
   public AllowedHosts(Config config) {
     names.add("localhost");
-    names.addAll(new SettingsReader(config).getStringList(SETTING, "a list of host names"));
+    names.addAll(AccessSettings.allowedHosts(new SettingsReader(config)));
     OWN_NAME_SETTINGS.stream().filter(config::hasPath).map(config::getString).forEach(names::add);
   }
 
@@ -44,7 +43,7 @@ public final class AllowedHosts {
           }
           return rejection.apply(
               "'%s' is not a known name of this node. Use the node's IP address, or add the name to %s"
-                  .formatted(host.address(), SETTING));
+                  .formatted(host.address(), AccessSettings.ALLOWED_HOSTS));
         });
   }
 }

@@ -15,12 +15,7 @@ import java.security.MessageDigest;
  * the user name is ignored.
  */
 public final class DashboardLogin {
-  public static final String PASSWORD_SETTING = "tidemark.management.password";
-
-  /**
-   * Login attempts are not rate-limited, so the password must be too long for a brute-force attack.
-   */
-  private static final int MIN_LENGTH = 16;
+  public static final String PASSWORD_SETTING = AccessSettings.PASSWORD;
 
   private final byte[] password;
 
@@ -30,14 +25,7 @@ public final class DashboardLogin {
    * @throws IllegalArgumentException when the password is too short
    */
   public DashboardLogin(SettingsReader settings) {
-    String text = settings.getString(PASSWORD_SETTING);
-    if (!text.isEmpty() && text.length() < MIN_LENGTH) {
-      settings.fail(
-          PASSWORD_SETTING,
-          text.length() + " characters",
-          "empty, or at least " + MIN_LENGTH + " characters, such as from 'openssl rand -hex 16'");
-    }
-    this.password = text.getBytes(UTF_8);
+    this.password = AccessSettings.password(settings).getBytes(UTF_8);
   }
 
   /** Returns whether a password is configured. */

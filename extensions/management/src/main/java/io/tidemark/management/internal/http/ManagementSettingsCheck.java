@@ -13,8 +13,8 @@ final class ManagementSettingsCheck implements SettingsCheck {
   @Override
   public void validate(Config config, ClassLoader classes) {
     SettingsReader settings = new SettingsReader(config);
-    new DashboardLogin(settings);
-    new AllowedHosts(config);
+    AccessSettings.password(settings);
+    AccessSettings.allowedHosts(settings);
     settings.getString("tidemark.management.principal");
     settings.getMillis(
         "tidemark.management.group-stalled-after", Duration.ofMillis(1), Duration.ofDays(365));
