@@ -31,6 +31,8 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.awaitility.Awaitility;
@@ -235,7 +237,15 @@ class ActorConsumerTest {
     write("a", "b");
 
     probe.expectMessage(Reason.TOPIC_RECREATED);
-    take("a", "b");
+    // The actor may resume before a write, so CaughtUp can precede either record.
+    List<Object> values = new ArrayList<>();
+    while (values.size() < 2) {
+      if (probe.receiveMessage() instanceof Received<?, ?> received) {
+        values.add(received.record().value());
+        received.requestNext();
+      }
+    }
+    assertThat(values).containsExactly("a", "b");
   }
 
   @Test
