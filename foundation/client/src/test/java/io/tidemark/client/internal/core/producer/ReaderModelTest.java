@@ -87,6 +87,7 @@ class ReaderModelTest {
     private long now;
     private final boolean isClean;
     private Leader deposed;
+    private PartitionState newestMetadata;
     private boolean isAnyLost;
     private boolean healed;
 
@@ -127,6 +128,7 @@ class ReaderModelTest {
           // One that has read nothing yet may begin anywhere.
           if (lastEpoch >= 0) {
             reader = readerOfLeader();
+            newestMetadata = null;
             read();
           }
         }
@@ -180,8 +182,7 @@ class ReaderModelTest {
       for (ReaderEffect effect : effects) {
         if (effect instanceof ReaderEffect.RequestMetadata) {
           PartitionState state = state(described());
-          enqueueResponse(
-              () -> deliverResponse(requesting, () -> reader.handleMetadata(TOPIC, state, now)));
+          enqueueResponse(() -> deliverResponse(requesting, () -> applyMetadata(state)));
         } else if (effect instanceof ReaderEffect.Send send
             && send.request() instanceof FetchRequest request) {
           FetchResponse response = fetch(send.broker(), request);
@@ -225,6 +226,14 @@ class ReaderModelTest {
           read();
         }
       }
+    }
+
+    /** Like the client, never takes a reader back to an earlier leader epoch. */
+    private List<ReaderEffect> applyMetadata(PartitionState state) {
+      if (newestMetadata == null || state.leaderEpoch() >= newestMetadata.leaderEpoch()) {
+        newestMetadata = state;
+      }
+      return reader.handleMetadata(TOPIC, newestMetadata, now);
     }
 
     /** One that has made way for the next receives nothing any more. */
