@@ -41,6 +41,7 @@ class SharedFetchMemoryTest {
   private final TidemarkClient client =
       TidemarkClient.connectByRemoting(kit.system(), List.of(broker.address()));
   private final Map<Long, Integer> requestedBytesByOffset = new ConcurrentHashMap<>();
+  private final CompletableFuture<Void> stalled = new CompletableFuture<>();
 
   @AfterEach
   void stop() {
@@ -53,7 +54,7 @@ class SharedFetchMemoryTest {
     broker.fetches = this::respondWithOneRecord;
     FetchMemoryLimiter.Share observer = client.fetchMemory().openShare();
     observer.addResponse(/* lastOffset= */ 0, /* bytes= */ 1);
-    consumerFrom(0).mapAsync(1, record -> new CompletableFuture<>()).run(kit.system());
+    consumerFrom(0).mapAsync(1, record -> stall()).run(kit.system());
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> !observer.whenFetchAllowed().toCompletableFuture().isDone());
@@ -67,6 +68,11 @@ class SharedFetchMemoryTest {
     assertThat(requestedBytesByOffset.get(1_000L)).isEqualTo(BUDGET_BYTES / 2 / BUFFERED_RESPONSES);
   }
 
+  private CompletableFuture<Object> stall() {
+    stalled.complete(null);
+    return new CompletableFuture<>();
+  }
+
   private Source<ConsumerRecord<byte[], byte[]>, ?> consumerFrom(long offset) {
     return Consumer.plainSource(
         ConsumerSettings.create(client, Deserializer.bytes(), Deserializer.bytes()),
@@ -75,6 +81,11 @@ class SharedFetchMemoryTest {
   }
 
   private Optional<FetchResponse> respondWithOneRecord(FetchRequest request) {
+    if (request.fetchOffset() == 1) {
+      // If two records arrived before the first is taken, the consumer would stop fetching, and
+      // then fall below the budget again.
+      stalled.orTimeout(1, TimeUnit.MINUTES).join();
+    }
     requestedBytesByOffset.put(request.fetchOffset(), request.maxBytes());
     RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, BUDGET_BYTES);
     batch.append(/* timestamp= */ 0, /* key= */ null, ByteBuffer.allocate(RECORD_BYTES), List.of());
