@@ -15,15 +15,17 @@ import java.util.stream.IntStream;
  * checks that concurrent state machine commands are batched efficiently. It increments 1,000
  * replicated counters round-robin with 256 commands in flight, and counts flushes, log bytes and
  * allocations.
+ *
+ * <p>Each run ends by compacting the log. The nodes would otherwise postpone that for up to 40 s,
+ * so a fast host would leave its cost out of this workload and charge it to the next one.
  */
 final class ConcurrentCommandWorkload implements BudgetWorkload {
   private static final int IN_FLIGHT = 256;
   private static final int COUNTERS = 1_000;
   private static final int WARM_UP_COMMANDS = 70_000;
-
-  /** Enough commands to trigger log compaction, so that its cost is included. */
   private static final int COMMANDS = 500_000;
 
+  private ProcessCluster cluster;
   private List<MachineRef<Long>> counters;
 
   @Override
@@ -44,8 +46,8 @@ final class ConcurrentCommandWorkload implements BudgetWorkload {
   }
 
   /**
-   * Subtracts nothing, because compaction continues after the last command, and would be mistaken
-   * for background. The real background is only a small part of this workload's counts.
+   * Subtracts nothing, because the replicas write checkpoints after the compaction, which would be
+   * mistaken for background. The real background is only a small part of this workload's counts.
    */
   @Override
   public boolean subtractsBackground() {
@@ -54,23 +56,24 @@ final class ConcurrentCommandWorkload implements BudgetWorkload {
 
   @Override
   public void prepare(ProcessCluster cluster) throws Exception {
+    this.cluster = cluster;
     MachineSet<?, Long> set = SequentialCommandWorkload.connect(cluster);
     counters = IntStream.range(0, COUNTERS).mapToObj(it -> set.refFor("key-" + it)).toList();
     await(counters.get(0).ask(new SequentialCommandWorkload.Add(1)));
   }
 
   @Override
-  public void warmUp() throws InterruptedException {
-    send(WARM_UP_COMMANDS);
+  public void warmUp() throws Exception {
+    sendAndCompact(WARM_UP_COMMANDS);
   }
 
   @Override
-  public long run() throws InterruptedException {
-    send(COMMANDS);
+  public long run() throws Exception {
+    sendAndCompact(COMMANDS);
     return COMMANDS;
   }
 
-  private void send(int commands) throws InterruptedException {
+  private void sendAndCompact(int commands) throws Exception {
     Semaphore window = new Semaphore(IN_FLIGHT);
     AtomicReference<Throwable> failed = new AtomicReference<>();
     for (int i = 0; i < commands && failed.get() == null; i++) {
@@ -90,5 +93,6 @@ final class ConcurrentCommandWorkload implements BudgetWorkload {
     if (failed.get() != null) {
       throw new IllegalStateException("a command failed: " + failed.get(), failed.get());
     }
+    await(cluster.client().admin().compact(SequentialCommandWorkload.COUNTER.topic()));
   }
 }

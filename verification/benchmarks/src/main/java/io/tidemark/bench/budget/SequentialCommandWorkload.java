@@ -25,7 +25,7 @@ public final class SequentialCommandWorkload implements BudgetWorkload {
 
   public record Added(long n) {}
 
-  private static final MachineType<Added, Long> COUNTER =
+  static final MachineType<Added, Long> COUNTER =
       MachineType.<Added, Long>of("budget", 0L)
           .onCommand(
               Add.class,
