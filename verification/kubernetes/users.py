@@ -42,11 +42,14 @@ class Users:
             "containers": [container], "volumes": [self.VOLUME], "terminationGracePeriodSeconds": 0,
             "securityContext": {"runAsNonRoot": True, "seccompProfile": {"type": "RuntimeDefault"}}}})
         deployment.run("kubectl wait --for=condition=Ready pod/users --timeout=5m")
-        # These variables add the witnesses to a pod, whose image and JVM options stay as they are.
-        self.witness_variables = [
+        self.relay_ip = deployment.get("pod/users")["status"]["podIP"]
+
+    def witness_variables(self, settings):
+        """Returns the variables that add the witnesses and these settings to a pod, whose image and JVM options stay as they are."""
+        return [
             {"name": "CLASSPATH", "value": "/app/tickets.jar:/witness/witness.jar"},
-            {"name": "JAVA_TOOL_OPTIONS", "value": "-Dakka.extensions.0=Witness"},
-            {"name": "RELAY_IP", "value": deployment.get("pod/users")["status"]["podIP"]}]
+            {"name": "JAVA_TOOL_OPTIONS", "value": " ".join(f"-D{it}" for it in ["akka.extensions.0=Witness", *settings])},
+            {"name": "RELAY_IP", "value": self.relay_ip}]
 
     def connect(self):
         command = "kubectl exec --stdin users -- java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmx64m -cp /witness/witness.jar Relay"
