@@ -200,8 +200,9 @@ class ActorConsumerTest {
   @Test
   void an_actor_that_is_restarted_inside_of_the_consumer_fails_instead_of_skipping_records() {
     write("a", "b");
+    // A supervisor for all Throwables would replace the one that stops a top-level actor.
     Behavior<Object> restarting =
-        Behaviors.supervise(forwarding()).onFailure(SupervisorStrategy.restart());
+        Behaviors.supervise(forwarding()).onFailure(Exception.class, SupervisorStrategy.restart());
     ActorRef<Object> actor = spawn(consuming(StartPosition.BEGINNING, restarting));
     expectRecord("a");
 
