@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Requests normally go to the leader, which may redirect the reader to an in-sync replica in the
  * reader's rack (KIP-392). If that replica fails or leaves the ISR, the reader returns to the
  * leader, which alone can decide that an offset is out of range. If the leader's disk fails, the
- * reader tries the other in-sync replicas. A reader that was created for one specific broker
- * fetches only from that broker.
+ * reader tries the other in-sync replicas, and gives up only when each of them has reported a
+ * storage error too. A reader that was created for one specific broker fetches only from that
+ * broker.
  *
  * <p>Invariant: the reader never fetches from a leader whose epoch is older than that of the record
  * before the read position (KIP-320), because a deposed leader's log may end too early. The reader
@@ -80,8 +81,11 @@ public final class ReaderCore {
   private long preferredUntil;
   private long leaderOnlyUntil;
 
-  /** Replicas that could not return the wanted records after the leader's disk failed. */
+  /** Replicas that have reported a storage error for the pending request. */
   private final Set<Integer> failedReplicas = new HashSet<>();
+
+  /** Followers that have not served the pending request, and wait until the others were tried. */
+  private final Set<Integer> triedFollowers = new HashSet<>();
 
   private @Nullable PendingRead pendingRead;
   private @Nullable UUID topicId;
@@ -197,6 +201,7 @@ public final class ReaderCore {
     hasMetadataSinceRequestStart = false;
     lastError = ErrorCode.NONE;
     failedReplicas.clear();
+    triedFollowers.clear();
     maybeSend(now, effects);
     return effects;
   }
@@ -311,9 +316,7 @@ public final class ReaderCore {
    * for ten seconds.
    */
   private void clearPreferredReplica(long now) {
-    if (!failedReplicas.isEmpty()) {
-      failedReplicas.add(preferredReplica);
-    }
+    triedFollowers.add(preferredReplica);
     preferredReplica = -1;
     leaderOnlyUntil = now + LEADER_ONLY_NANOS;
   }
@@ -415,6 +418,9 @@ public final class ReaderCore {
       PendingRead.Fetch pendingFetch, FetchResponse rawResponse, long now) {
     List<ReaderEffect> effects = new ArrayList<>();
     FetchResponse response = pendingFetch.truncateAtGap(rawResponse);
+    if (response.error() == ErrorCode.KAFKA_STORAGE_ERROR) {
+      failedReplicas.add(targetBroker);
+    }
     if (response.error() != ErrorCode.NONE && wasSentToPreferredReplica()) {
       clearPreferredReplica(now);
       if (response.error() != ErrorCode.OFFSET_OUT_OF_RANGE) {
@@ -450,8 +456,8 @@ public final class ReaderCore {
         }
         if (preferredReplica >= 0) {
           maybeSend(now, effects);
-        } else if (fixedBrokerId < 0 && !hasMetadataSinceRequestStart && isUnderReplicated()) {
-          // Other replicas may have come into sync since the last lookup.
+        } else if (fixedBrokerId < 0 && mayBeReadableElsewhere()) {
+          triedFollowers.clear();
           scheduleRetry(response.error(), now, effects);
         } else {
           retryOrFail(response.error(), now, effects);
@@ -467,10 +473,9 @@ public final class ReaderCore {
    * error. Every in-sync replica has all committed records.
    */
   private void selectFallbackReplica(long now) {
-    failedReplicas.add(targetBroker);
     preferredReplica =
         requireState().isr().stream()
-            .filter(id -> !failedReplicas.contains(id))
+            .filter(id -> !failedReplicas.contains(id) && !triedFollowers.contains(id))
             .findFirst()
             .orElse(-1);
     preferredUntil = now + PREFERRED_REPLICA_EXPIRY_NANOS;
@@ -621,8 +626,15 @@ public final class ReaderCore {
     return pendingRead == null;
   }
 
-  private boolean isUnderReplicated() {
-    return !requireState().isr().containsAll(requireState().replicas());
+  /**
+   * Returns whether an in-sync replica has not reported a storage error yet, or another replica may
+   * have come into sync since the last lookup. A timeout or any other error says nothing about a
+   * replica's records. For example, the leader epoch changes when a damaged leader is replaced.
+   */
+  private boolean mayBeReadableElsewhere() {
+    List<Integer> isr = requireState().isr();
+    boolean isUnderReplicated = !isr.containsAll(requireState().replicas());
+    return !failedReplicas.containsAll(isr) || (isUnderReplicated && !hasMetadataSinceRequestStart);
   }
 
   private PartitionState requireState() {

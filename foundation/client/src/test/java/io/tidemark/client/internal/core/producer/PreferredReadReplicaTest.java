@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.core.producer;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.internal.core.consumer.ReaderCore;
@@ -15,6 +16,8 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /** A reader that would rather read in its own rack (KIP-392). */
 class PreferredReadReplicaTest {
@@ -170,6 +173,46 @@ class PreferredReadReplicaTest {
     assertEquals(
         List.of(new ReaderEffect.Rejected(ErrorCode.KAFKA_STORAGE_ERROR)),
         respond(failed(ErrorCode.KAFKA_STORAGE_ERROR)));
+  }
+
+  @ParameterizedTest
+  @EnumSource(
+      names = {
+        "FENCED_LEADER_EPOCH",
+        "UNKNOWN_LEADER_EPOCH",
+        "NOT_LEADER_OR_FOLLOWER",
+        "OFFSET_OUT_OF_RANGE"
+      })
+  void a_replica_with_a_temporary_error_is_tried_again_after_a_disk_error_on_the_others(
+      ErrorCode temporary) {
+    respond(failed(ErrorCode.KAFKA_STORAGE_ERROR));
+    assertEquals(2, lastSend.broker());
+    respond(failed(temporary));
+
+    assertBroker2ServesAfterTheOthersFail();
+  }
+
+  @Test
+  void a_replica_that_did_not_respond_is_tried_again_after_a_disk_error_on_the_others() {
+    respond(failed(ErrorCode.KAFKA_STORAGE_ERROR));
+    assertEquals(2, lastSend.broker());
+    now += 3_000 * MS;
+    recordFetch(reader.handleTimePassed(now));
+
+    assertBroker2ServesAfterTheOthersFail();
+  }
+
+  private void assertBroker2ServesAfterTheOthersFail() {
+    for (int broker : List.of(LEADER, 3, LEADER)) {
+      assertEquals(broker, lastSend.broker());
+      respond(failed(ErrorCode.KAFKA_STORAGE_ERROR));
+    }
+    assertFalse(reader.isIdle(), "broker 2 may have the records");
+    now += 100 * MS;
+    recordFetch(reader.handleTimePassed(now));
+    respond(failed(ErrorCode.KAFKA_STORAGE_ERROR));
+
+    assertEquals(List.of(new ReaderEffect.Deliver(served(), 2)), respond(served()));
   }
 
   @Test
