@@ -48,6 +48,9 @@ class DocumentedCommandsTest {
     List<String> mistakes = new ArrayList<>();
     for (Path page : ProjectTree.allFiles(".md")) {
       for (String command : commandsIn(ProjectTree.read(page))) {
+        if (isLeftOutOfThisEdition(command)) {
+          continue;
+        }
         commands.add(command);
         unknownWordsOf(command)
             .forEach(it -> mistakes.add("%s: '%s' in '%s'".formatted(page, it, command)));
@@ -72,6 +75,12 @@ class DocumentedCommandsTest {
       })
   void a_wrong_script_subcommand_check_or_option_is_found(String page) {
     assertThat(commandsIn(page).stream().flatMap(this::unknownWordsOf)).hasSize(1);
+  }
+
+  /** The edition for Pekko is generated without two folders, whose scripts run in the sources. */
+  private static boolean isLeftOutOfThisEdition(String command) {
+    return Stream.of(".ci/", "distribution/pekko/")
+        .anyMatch(it -> command.startsWith(it) && !Files.exists(ProjectTree.ROOT.resolve(it)));
   }
 
   private static List<String> commandsIn(String page) {
