@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.decision.ControllerInput.Activated;
+import io.tidemark.internal.controller.decision.ReplicaAssignment;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
@@ -142,7 +143,7 @@ class ControllerInvariantsTest {
 
     /** Checks that a reassignment that has caught up completes once its replicas confirm that. */
     private void confirmRemovals(PartitionId partition) {
-      for (int round = 0; round < 3 && hasCaughtUp(controller.state(partition)); round++) {
+      for (int round = 0; round < 3 && canComplete(controller.state(partition)); round++) {
         for (int broker : controller.state(partition).isr()) {
           controller.heartbeat(broker);
           partitions.forEach(this::check);
@@ -151,16 +152,18 @@ class ControllerInvariantsTest {
         partitions.forEach(this::check);
       }
       PartitionState state = controller.state(partition);
-      assertFalse(hasCaughtUp(state), "not completed: " + state);
+      assertFalse(canComplete(state), "not completed: " + state);
     }
 
-    private static boolean hasCaughtUp(PartitionState state) {
+    private boolean canComplete(PartitionState state) {
       boolean isReassigned = !state.removing().isEmpty() || !state.adding().isEmpty();
+      List<Integer> target = ReplicaAssignment.of(state).target();
       // After an unclean election, a reassignment waits for the proposal that ends the recovery.
+      // It also waits while all target replicas are shutting down, because none of them can lead.
       return isReassigned
           && !state.recovering()
-          && state.replicas().stream()
-              .allMatch(it -> state.removing().contains(it) || state.isr().contains(it));
+          && state.isr().containsAll(target)
+          && target.stream().anyMatch(it -> controller.image.requireBroker(it).isEligible());
     }
 
     private void check(PartitionId partition) {

@@ -102,6 +102,25 @@ class PartitionReassignmentTest {
   }
 
   @Test
+  void a_cancelled_reassignment_keeps_the_new_leader_while_the_only_old_replica_shuts_down() {
+    createPartitionOn(0);
+    reassign(1, 2);
+    controller.requestShutdown(0);
+    proposeIsr(List.of(0, 1));
+    assertEquals(1, state().leader());
+
+    assertEquals(ErrorCode.NONE, cancel());
+    assertThat(state().isr()).containsExactly(0, 1);
+    assertEquals(1, state().leader());
+
+    controller.reportCrash(0);
+    controller.restartCleanly(0, /* incarnation= */ 2);
+    proposeIsr(List.of(0, 1));
+    assertEquals(List.of(0), state().replicas());
+    assertEquals(0, state().leader());
+  }
+
+  @Test
   void a_leader_that_stays_keeps_its_epoch_until_a_replica_is_removed() {
     createPartitionOn(0, 1, 2);
     int epoch = state().leaderEpoch();
