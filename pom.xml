@@ -44,7 +44,7 @@
   </modules>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <!-- The JVMs of the tests live for seconds, so the optimizing compiler would cost more time than it saves.
          The other options speed up their start; only Linux knows the huge pages. The profile "strict" verifies bytecode. -->
@@ -79,37 +79,36 @@
     <akka.tck.version>2.6.21</akka.tck.version>
     <akka.multi-node.version>2.8.3</akka.multi-node.version>
     <micrometer.version>1.18.1</micrometer.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <akka.projection.version>1.4.0</akka.projection.version>
     <akka.management.version>1.4.0</akka.management.version>
     <!-- akka -->
     <akka.http.version>10.5.3</akka.http.version>
     <!-- /akka -->
-    <h2.version>2.5.252</h2.version>
+    <h2.version>2.6.260</h2.version>
     <logback.version>1.6.10</logback.version>
     <!-- For Logback. The modules use only what version 1.7 has, too. -->
     <slf4j.version>2.0.20</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jackson.version>2.23.1</jackson.version>
-    <zstd.version>1.6.0-1</zstd.version>
-    <lz4.version>1.15.0</lz4.version>
-    <snappy.version>1.1.10.12</snappy.version>
+    <zstd.version>1.6.0-3</zstd.version>
+    <lz4.version>1.17.1</lz4.version>
+    <snappy.version>1.1.10.13</snappy.version>
     <aircompressor.version>2.0.3</aircompressor.version>
     <picocli.version>4.7.7</picocli.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <kafka.version>3.9.2</kafka.version>
     <!-- What the module kafka-protocol speaks with; its classes are moved, so that any other version may stand beside it. -->
-    <kafka.protocol.version>4.4.0</kafka.protocol.version>
+    <kafka.version>4.4.0</kafka.version>
     <scalatest.version>3.2.20</scalatest.version>
     <!-- jqwik and scalatest-junit-runner are built for JUnit 5, and the test kit must work with it. -->
     <junit.version>5.14.5</junit.version>
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.4.0</awaitility.version>
+    <awaitility.version>4.4.1</awaitility.version>
     <commons-io.version>2.22.0</commons-io.version>
-    <archunit.version>1.5.0</archunit.version>
-    <surefire.version>3.6.1</surefire.version>
+    <archunit.version>1.5.1</archunit.version>
+    <surefire.version>3.7.0</surefire.version>
   </properties>
 
   <dependencyManagement>
@@ -565,8 +564,7 @@
         <!-- The POM that applications get: with all versions, and without the parent and the tests' libraries. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <!-- Later versions do not run on Maven 3.6.3. -->
-        <version>1.8.0</version>
+        <version>1.10.2</version>
         <executions>
           <execution>
             <phase>verify</phase>
@@ -621,7 +619,7 @@
         <artifactId>maven-enforcer-plugin</artifactId>
         <!-- Later versions do not run on the old versions of Maven that this one must report.
              The BOM, the scripts and the test applications use the same version. -->
-        <version>3.4.1</version>
+        <version>3.7.0</version>
         <executions>
           <execution>
             <!-- mvn enforcer:enforce -->
@@ -644,12 +642,12 @@
               <failFast>true</failFast>
               <rules>
                 <requireJavaVersion>
-                  <version>17</version>
-                  <message>Tidemark needs JDK 17 or later, but Maven runs on Java ${java.version} in ${java.home}. Install a newer JDK, and point JAVA_HOME at it.</message>
+                  <version>25</version>
+                  <message>Tidemark needs JDK 25 or later, but Maven runs on Java ${java.version} in ${java.home}. Install a newer JDK, and point JAVA_HOME at it.</message>
                 </requireJavaVersion>
                 <requireMavenVersion>
-                  <version>3.6.3</version>
-                  <message>Tidemark needs Maven 3.6.3 or later, but this is Maven ${maven.version}. Install a newer Maven, and put it first on your PATH.</message>
+                  <version>3.10</version>
+                  <message>Tidemark needs Maven 3.10 or later, but this is Maven ${maven.version}. Install a newer Maven, and put it first on your PATH.</message>
                 </requireMavenVersion>
               </rules>
             </configuration>
@@ -659,7 +657,7 @@
       <plugin>
         <groupId>com.diffplug.spotless</groupId>
         <artifactId>spotless-maven-plugin</artifactId>
-        <version>3.11.0</version>
+        <version>3.12.0</version>
         <configuration>
           <java>
             <includes>
@@ -668,7 +666,8 @@
               <include>examples/*/src/**/*.java</include>
             </includes>
             <googleJavaFormat>
-              <version>1.28.0</version>
+              <!-- Spotless cannot run 1.37.0, and version 2 would change the line breaks in more than 600 files. -->
+              <version>1.36.1</version>
             </googleJavaFormat>
             <removeUnusedImports/>
           </java>
@@ -783,7 +782,7 @@
           <plugin>
             <groupId>de.thetaphi</groupId>
             <artifactId>forbiddenapis</artifactId>
-            <version>3.10</version>
+            <version>3.11</version>
             <configuration>
               <failOnMissingClasses>false</failOnMissingClasses>
             </configuration>
@@ -910,15 +909,15 @@
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
                     <!-- Picocli initializes the fields that have its annotations. -->
-                    <!-- Records carry byte arrays on purpose. The last two checks ask for further libraries. -->
-                    <arg>-Xplugin:ErrorProne -XepOpt:NullAway:AnnotatedPackages=io.tidemark -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Mixin,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:ReferenceEquality:OFF -Xep:OperatorPrecedence:ERROR -Xep:FutureReturnValueIgnored:OFF -Xep:ArrayRecordComponent:OFF -Xep:AnnotateFormatMethod:OFF -Xep:StringSplitter:OFF</arg>
+                    <!-- Records carry byte arrays on purpose, and long messages are constants so that they stand apart from the logic.
+                         A switch instead of an if-chain would fail on null. The last three checks ask for further libraries. -->
+                    <arg>-Xplugin:ErrorProne -XepOpt:NullAway:AnnotatedPackages=io.tidemark -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Mixin,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:ReferenceEquality:OFF -Xep:OperatorPrecedence:ERROR -Xep:FutureReturnValueIgnored:OFF -Xep:ArrayRecordComponent:OFF -Xep:InlineFormatString:OFF -Xep:IfChainToSwitch:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:AnnotateFormatMethod:OFF -Xep:StringSplitter:OFF</arg>
                   </compilerArgs>
                   <annotationProcessorPaths>
                     <path>
                       <groupId>com.google.errorprone</groupId>
                       <artifactId>error_prone_core</artifactId>
-                      <!-- The last version that runs on JDK 17. -->
-                      <version>2.42.0</version>
+                      <version>2.54.0</version>
                     </path>
                     <path>
                       <groupId>com.uber.nullaway</groupId>

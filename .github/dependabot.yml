@@ -23,11 +23,9 @@ updates:
       # scalatest-junit-runner and jqwik are built for JUnit 5, and the test kit must work with it.
       - dependency-name: org.junit*:*
         update-types: [version-update:semver-major]
-      # Later versions do not run on the old versions of Maven that the build must report or support.
+      # Later versions do not run on the old versions of Maven that the build must report.
       - dependency-name: org.apache.maven.plugins:maven-enforcer-plugin
-        versions: [">= 3.5"]
-      - dependency-name: org.codehaus.mojo:flatten-maven-plugin
-        versions: [">= 1.9"]
+        versions: [">= 3.8"]
       # Later versions add unrelated messages to the output of the tests.
       - dependency-name: net.jqwik:*
         versions: [">= 1.10"]

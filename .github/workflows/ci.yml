@@ -48,9 +48,12 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
-      # .ci/run installs newer JDKs, sbt, Gradle and an S3 server with it.
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
+      # .ci/run installs Node.js, sbt, Gradle and an S3 server with it.
       - uses: mamba-org/setup-micromamba@v2
       - run: .ci/run ${{ matrix.check }}
       - if: failure()
@@ -80,7 +83,10 @@ jobs:
       - uses: actions/setup-java@v4
         with:
           distribution: temurin
-          java-version: 17
+          java-version: 25
           cache: maven
+      - uses: stCarolas/setup-maven@v5
+        with:
+          maven-version: 3.10.3
       - run: mvn -B compile -pl extensions/entities,extensions/backup -am -Dmaven.test.skip
       - run: verification/system-tests/hosts/run plain

@@ -119,13 +119,13 @@
       <dependency>
         <groupId>at.yawk.lz4</groupId>
         <artifactId>lz4-java</artifactId>
-        <version>1.15.0</version>
+        <version>1.17.1</version>
       </dependency>
       <dependency>
         <!-- Kafka's client brings this library too, and Maven would prefer its older version. -->
         <groupId>com.github.luben</groupId>
         <artifactId>zstd-jni</artifactId>
-        <version>1.6.0-1</version>
+        <version>1.6.0-3</version>
       </dependency>
       <dependency>
         <groupId>io.airlift</groupId>
@@ -162,12 +162,12 @@
         <plugin>
           <groupId>com.diffplug.spotless</groupId>
           <artifactId>spotless-maven-plugin</artifactId>
-          <version>3.11.0</version>
+          <version>3.12.0</version>
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-enforcer-plugin</artifactId>
-          <version>3.4.1</version>
+          <version>3.7.0</version>
           <configuration>
             <failIfNoRules>false</failIfNoRules>
           </configuration>
@@ -189,8 +189,8 @@
             <configuration>
               <rules>
                 <requireMavenVersion>
-                  <version>3.6.3</version>
-                  <message>Tidemark needs Maven 3.6.3 or later, but this is Maven ${maven.version}. Install a newer Maven, and put it first on your PATH.</message>
+                  <version>3.10</version>
+                  <message>Tidemark needs Maven 3.10 or later, but this is Maven ${maven.version}. Install a newer Maven, and put it first on your PATH.</message>
                 </requireMavenVersion>
               </rules>
             </configuration>
@@ -201,7 +201,7 @@
         <!-- Writes the version into the POM that applications get. -->
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>flatten-maven-plugin</artifactId>
-        <version>1.8.0</version>
+        <version>1.10.2</version>
         <executions>
           <execution>
             <phase>verify</phase>

@@ -246,7 +246,7 @@
       <!-- Writes a container image to target/jib-image.tar. It needs no daemon. -->
       <id>image</id>
       <properties>
-        <image.base>eclipse-temurin:17-jre</image.base>
+        <image.base>eclipse-temurin:25-jre</image.base>
         <image.name>tidemark:local</image.name>
       </properties>
       <build>
@@ -254,7 +254,7 @@
           <plugin>
             <groupId>com.google.cloud.tools</groupId>
             <artifactId>jib-maven-plugin</artifactId>
-            <version>3.4.6</version>
+            <version>3.5.4</version>
             <executions>
               <execution>
                 <phase>package</phase>
@@ -278,6 +278,7 @@
                   <jvmFlag>-XX:+ExitOnOutOfMemoryError</jvmFlag>
                   <jvmFlag>-XX:+PerfDisableSharedMem</jvmFlag>
                   <jvmFlag>-Dsun.misc.unsafe.memory.access=allow</jvmFlag>
+                  <jvmFlag>--enable-native-access=ALL-UNNAMED</jvmFlag>
                 </jvmFlags>
               </container>
             </configuration>

@@ -1,5 +1,5 @@
 # The image of the ticket service. Run "mvn package" first, which writes the jars to the folder "target".
-ARG BASE=eclipse-temurin:17-jre
+ARG BASE=eclipse-temurin:25-jre
 FROM $BASE
 
 COPY target/lib /app/lib
@@ -8,7 +8,7 @@ ENV CLASSPATH=/app/tickets.jar
 
 # A class data archive holds the classes of a training run, already parsed and verified, so that a pod needs much less
 # CPU time to start. It fits only the JVM and the jars from which it was made, so it is made inside the image.
-# The run's certificate is thrown away. Awk removes repeated lines, at which Java 17 can crash.
+# The run's certificate is thrown away. Awk removes repeated lines, on which Java has crashed.
 RUN mkdir /tmp/training && cd /tmp/training \
  && openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=ca -keyout ca.key -out ca.crt 2>/dev/null \
  && openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=node -CA ca.crt -CAkey ca.key -keyout tls.key -out tls.crt \

@@ -9,7 +9,7 @@
   <description>A year in a bank's life, as one test</description>
 
   <properties>
-    <maven.compiler.release>17</maven.compiler.release>
+    <maven.compiler.release>25</maven.compiler.release>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <argLine>-XX:TieredStopAtLevel=1</argLine>
   </properties>
@@ -103,7 +103,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <!-- It needs two cores for itself, so it runs only with -Dtest=LifeTest. -->
           <excludes>

@@ -47,7 +47,7 @@
     <dependency>
       <groupId>org.scalatest</groupId>
       <artifactId>scalatest_2.13</artifactId>
-      <version>3.2.19</version>
+      <version>3.2.20</version>
       <scope>test</scope>
     </dependency>
     <!-- The test kit's classes are also extensions of JUnit. -->
@@ -64,7 +64,7 @@
       <plugin>
         <groupId>net.alchim31.maven</groupId>
         <artifactId>scala-maven-plugin</artifactId>
-        <version>4.9.2</version>
+        <version>4.10.2</version>
         <configuration>
           <recompileMode>all</recompileMode>
           <checkMultipleScalaVersions>false</checkMultipleScalaVersions>
@@ -83,7 +83,7 @@
       </plugin>
       <plugin>
         <artifactId>maven-surefire-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.7.0</version>
         <configuration>
           <skipTests>true</skipTests>
         </configuration>

@@ -27,13 +27,12 @@
     <dependency>
       <groupId>com.google.re2j</groupId>
       <artifactId>re2j</artifactId>
-      <version>1.8</version>
+      <version>1.9</version>
     </dependency>
     <!-- In this module's jar, under other names: optional, so that nobody else gets it. -->
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
-      <version>${kafka.protocol.version}</version>
       <optional>true</optional>
       <exclusions>
         <exclusion>

@@ -69,7 +69,7 @@
                   <goal>test</goal>
                 </goals>
                 <configuration>
-                  <test>ValuesTest,MigrationsTest,JsonFormatRunnerTest,ShortestDecimalTest</test>
+                  <test>ValuesTest,MigrationsTest,JsonFormatRunnerTest</test>
                   <groups>!long</groups>
                   <reportNameSuffix>oldest-jackson</reportNameSuffix>
                   <classpathDependencyExcludes>com.fasterxml.jackson.*:*</classpathDependencyExcludes>

@@ -15,7 +15,7 @@
 
   <properties>
     <module.name>io.tidemark.s3</module.name>
-    <aws.version>2.59.7</aws.version>
+    <aws.version>2.61.10</aws.version>
   </properties>
 
   <dependencies>

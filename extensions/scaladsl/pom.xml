@@ -58,7 +58,7 @@
       <plugin>
         <groupId>net.alchim31.maven</groupId>
         <artifactId>scala-maven-plugin</artifactId>
-        <version>4.9.2</version>
+        <version>4.10.2</version>
         <configuration>
           <!-- The incremental compiler would first compile a bridge of its own. -->
           <recompileMode>all</recompileMode>

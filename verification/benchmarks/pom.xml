@@ -13,7 +13,7 @@
   <description>Benchmarks, and comparisons with other systems</description>
 
   <properties>
-    <opensearch.version>2.19.6</opensearch.version>
+    <opensearch.version>3.10.1</opensearch.version>
     <!-- It is never published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
   </properties>
@@ -39,7 +39,6 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
-      <version>${kafka.protocol.version}</version>
       <exclusions>
         <exclusion>
           <groupId>*</groupId>
@@ -91,7 +90,7 @@
     <dependency>
       <groupId>org.apache.lucene</groupId>
       <artifactId>lucene-core</artifactId>
-      <version>9.12.3</version>
+      <version>10.6.1</version>
       <exclusions>
         <exclusion>
           <groupId>*</groupId>
@@ -102,7 +101,7 @@
     <dependency>
       <groupId>org.apache.logging.log4j</groupId>
       <artifactId>log4j-api</artifactId>
-      <version>2.25.3</version>
+      <version>2.26.1</version>
       <exclusions>
         <exclusion>
           <groupId>*</groupId>

@@ -31,7 +31,7 @@ class Users:
         self.lifetimes, self.report_counts = collections.defaultdict(dict), collections.Counter()
 
         root = shlex.quote(str(ROOT))
-        deployment.run(f"""javac --release 17 -proc:none -d witness -cp {root}/'examples/kubernetes/target/lib/*' {root}/verification/kubernetes/*.java
+        deployment.run(f"""javac --release 25 -proc:none -d witness -cp {root}/'examples/kubernetes/target/lib/*' {root}/verification/kubernetes/*.java
             jar --create --file witness.jar -C witness .
             kubectl create configmap witness --from-file witness.jar""")
         container = {

@@ -28,7 +28,6 @@
     <dependency>
       <groupId>org.apache.kafka</groupId>
       <artifactId>kafka-clients</artifactId>
-      <version>${kafka.protocol.version}</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>
@@ -112,7 +111,7 @@
     <dependency>
       <groupId>org.seleniumhq.selenium</groupId>
       <artifactId>selenium-chrome-driver</artifactId>
-      <version>4.53.0</version>
+      <version>4.55.0</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>
@@ -133,7 +132,7 @@
     <dependency>
       <groupId>org.jetbrains.lincheck</groupId>
       <artifactId>lincheck</artifactId>
-      <version>3.4</version>
+      <version>3.7</version>
       <scope>test</scope>
       <exclusions>
         <exclusion>

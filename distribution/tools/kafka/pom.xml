@@ -43,12 +43,12 @@
           <dependency>
             <groupId>at.yawk.lz4</groupId>
             <artifactId>lz4-java</artifactId>
-            <version>1.15.0</version>
+            <version>1.17.1</version>
           </dependency>
           <dependency>
             <groupId>org.xerial.snappy</groupId>
             <artifactId>snappy-java</artifactId>
-            <version>1.1.10.12</version>
+            <version>1.1.10.13</version>
           </dependency>
         </dependencies>
       </dependencyManagement>
@@ -56,7 +56,7 @@
         <plugins>
           <plugin>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>3.4.1</version>
+            <version>3.7.0</version>
             <configuration>
               <rules>
                 <externalRules>

@@ -47,7 +47,7 @@ class KotlinValuesTest {
         "-no-stdlib",
         "-nowarn",
         "-jvm-target",
-        "17",
+        "25",
         "-cp",
         all,
         "-d",

@@ -107,10 +107,8 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
               complete(out);
             }
 
-            /**
-             * Commits the open batch, whose records are already processed. Otherwise, a stream that
-             * always fails at the same record could process them again after each restart.
-             */
+            // Commits the open batch, whose records are already processed. Otherwise, a stream that
+            // always fails at the same record could process them again after each restart.
             @Override
             public void onUpstreamFailure(Throwable failure) {
               batch.build().commit();

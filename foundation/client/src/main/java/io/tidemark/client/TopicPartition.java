@@ -11,7 +11,7 @@ import java.util.Objects;
  */
 public record TopicPartition(String topic, int partition) {
   static final Comparator<TopicPartition> ORDER =
-      Comparator.comparing(TopicPartition::topic).thenComparing(TopicPartition::partition);
+      Comparator.comparing(TopicPartition::topic).thenComparingInt(TopicPartition::partition);
 
   /**
    * Creates the identifier without checking that the partition exists.

@@ -46,7 +46,7 @@ class BuildToolsTest {
     Path project = application("maven", "akka", "java/shop/Application.java");
     String compiler =
         """
-        <properties><maven.compiler.source>17</maven.compiler.source><maven.compiler.target>17</maven.compiler.target></properties>
+        <properties><maven.compiler.release>25</maven.compiler.release></properties>
         """;
     write(project.resolve("pom.xml"), pom("shop", compiler + snippets(INSTALL_GUIDE, "Maven")));
 
@@ -174,10 +174,10 @@ class BuildToolsTest {
 
   private static String pom(String name, String content) {
     return """
-        <project><modelVersion>4.0.0</modelVersion><groupId>shop</groupId><artifactId>%s</artifactId><version>1</version>
-        %s
-        </project>
-        """
+    <project><modelVersion>4.0.0</modelVersion><groupId>shop</groupId><artifactId>%s</artifactId><version>1</version>
+    %s
+    </project>
+    """
         .formatted(name, content);
   }
 }

@@ -40,11 +40,11 @@ class TestedVersionsTest {
           "ArteryNetworkPartitions");
 
   /**
-   * The uses of a newer Jackson that never run on an older one. Our two classes ask JacksonVersion
-   * first. The third is Kafka's class for unsigned tokens, which the Kafka port does not use.
+   * The uses of a newer Jackson that never run on an older one. Our class asks JacksonVersion
+   * first. The other is Kafka's class for unsigned tokens, which the Kafka port does not use.
    */
   private static final String GUARDED_USES_OF_JACKSON =
-      ".*/(JsonFormatRunner|ShortestDecimal|OAuthBearerUnsecuredJws)\\.class.*com\\.fasterxml\\..*";
+      ".*/(JsonFormatRunner|OAuthBearerUnsecuredJws)\\.class.*com\\.fasterxml\\..*";
 
   @TempDir private static Path work;
   private static InstalledEditions editions;

@@ -19,7 +19,7 @@ record Cost(long bytes, long nanos) {
     for (long id : THREADS.getAllThreadIds()) {
       used.put(id, new Cost(THREADS.getThreadAllocatedBytes(id), THREADS.getThreadCpuTime(id)));
     }
-    used.remove(Thread.currentThread().getId());
+    used.remove(Thread.currentThread().threadId());
     return used;
   }
 
@@ -29,7 +29,7 @@ record Cost(long bytes, long nanos) {
         .get(
             Thread.getAllStackTraces().keySet().stream()
                 .filter(it -> it.getName().equals(threadName))
-                .mapToLong(Thread::getId)
+                .mapToLong(Thread::threadId)
                 .max()
                 .orElseThrow());
   }

@@ -122,7 +122,7 @@ public final class ForkedJava {
         foreign,
         ClassArchiveTrainingRun.class.getName(),
         nodes.toString());
-    // Java 17 can crash if the list has a lambda twice.
+    // Java has crashed on a list that had a lambda twice.
     Files.write(list, Files.readAllLines(list).stream().distinct().toList());
     run("-Xshare:dump", "-XX:SharedClassListFile=" + list, "-XX:SharedArchiveFile=" + unfinished);
     TemporaryDirectories.delete(nodes);

@@ -67,11 +67,10 @@ final class BlockedTaskDetector {
    * Returns whether the thread is waiting. Native code counts as waiting, because the JVM reports a
    * thread in a socket or disk call as runnable.
    */
-  @SuppressWarnings("deprecation") // Java 17 has no threadId().
   private boolean isThreadWaiting() {
     Thread.State state = thread.getState();
     if (state == Thread.State.RUNNABLE) {
-      ThreadInfo info = THREADS.getThreadInfo(thread.getId());
+      ThreadInfo info = THREADS.getThreadInfo(thread.threadId());
       return info != null && info.isInNative();
     }
     return state != Thread.State.BLOCKED || taskAgeMs >= 2 * NORMAL_INTERVAL_MS;

@@ -87,9 +87,8 @@ class ElasticThreadPoolTest {
     runAsync(() -> {}, lane).get();
   }
 
-  @SuppressWarnings("deprecation") // Java 17 has no threadId().
   private static ThreadInfo infoOf(Thread thread) {
-    return ManagementFactory.getThreadMXBean().getThreadInfo(thread.getId());
+    return ManagementFactory.getThreadMXBean().getThreadInfo(thread.threadId());
   }
 
   @Test

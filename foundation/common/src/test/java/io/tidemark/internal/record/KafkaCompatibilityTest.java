@@ -18,14 +18,14 @@ import org.apache.kafka.common.compress.NoCompression;
 import org.apache.kafka.common.compress.SnappyCompression;
 import org.apache.kafka.common.compress.ZstdCompression;
 import org.apache.kafka.common.header.internals.RecordHeader;
-import org.apache.kafka.common.record.ControlRecordType;
-import org.apache.kafka.common.record.DefaultRecordBatch;
-import org.apache.kafka.common.record.EndTransactionMarker;
-import org.apache.kafka.common.record.MemoryRecords;
-import org.apache.kafka.common.record.MemoryRecordsBuilder;
-import org.apache.kafka.common.record.MutableRecordBatch;
 import org.apache.kafka.common.record.TimestampType;
-import org.apache.kafka.common.utils.ByteBufferOutputStream;
+import org.apache.kafka.common.record.internal.ControlRecordType;
+import org.apache.kafka.common.record.internal.DefaultRecordBatch;
+import org.apache.kafka.common.record.internal.EndTransactionMarker;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.record.internal.MemoryRecordsBuilder;
+import org.apache.kafka.common.record.internal.MutableRecordBatch;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -303,7 +303,7 @@ class KafkaCompatibilityTest {
 
   private static List<Record> kafkaRecords(MutableRecordBatch batch) {
     List<Record> records = new ArrayList<>();
-    for (org.apache.kafka.common.record.Record r : batch) {
+    for (org.apache.kafka.common.record.internal.Record r : batch) {
       List<Header> headers =
           Arrays.stream(r.headers())
               .map(h -> new Header(h.key(), h.value() == null ? null : ByteBuffer.wrap(h.value())))

@@ -15,7 +15,7 @@ import java.util.Random;
 import java.util.zip.CRC32;
 import net.jpountz.lz4.LZ4Factory;
 import net.jpountz.xxhash.XXHashFactory;
-import org.apache.kafka.common.utils.ByteBufferOutputStream;
+import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 import org.xerial.snappy.Snappy;
 
 /**

@@ -19,8 +19,8 @@ import java.util.concurrent.Callable;
 import java.util.zip.CRC32;
 import java.util.zip.DataFormatException;
 import java.util.zip.Inflater;
-import org.apache.kafka.common.record.MemoryRecords;
-import org.apache.kafka.common.utils.BufferSupplier;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+import org.apache.kafka.common.utils.internals.BufferSupplier;
 
 /**
  * The oracle of {@link PayloadFuzzTest}: the leaders and consumers that must agree about a batch.

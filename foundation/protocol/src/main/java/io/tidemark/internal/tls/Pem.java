@@ -154,7 +154,6 @@ public record Pem(Path file, String text) {
               case "EC" -> "SHA256withECDSA";
               default -> publicKey.getAlgorithm();
             });
-    // Java 17 cannot verify an Ed25519 signature of an empty message.
     byte[] message = {1};
     signature.initSign(key);
     signature.update(message);

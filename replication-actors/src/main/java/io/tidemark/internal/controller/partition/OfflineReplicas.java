@@ -166,7 +166,7 @@ public final class OfflineReplicas {
       PartitionId partition, int brokerId, boolean isOffline, MetadataBatchBuilder changes) {
     PartitionState state = changes.image().requirePartition(partition);
     List<Integer> offline = new ArrayList<>(state.offline());
-    offline.remove((Integer) brokerId);
+    offline.remove(/* element */ (Integer) brokerId);
     if (isOffline) {
       offline.add(brokerId);
     }

@@ -4,7 +4,6 @@ import io.tidemark.bench.budget.CostMeter.Reading;
 import io.tidemark.bench.harness.BenchCluster;
 import io.tidemark.bench.harness.BenchmarkRunner;
 import io.tidemark.bench.harness.ClusterOptions;
-import io.tidemark.bench.harness.JvmCounters;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.bench.limits.StoredDataExtension;
@@ -70,9 +69,6 @@ public final class BudgetCommand implements Callable<Integer> {
     known.add(SIZE);
     names = cluster.choose("--works", names, known);
     cluster.require(Files.exists(Path.of("/proc/self/io")), "it needs Linux's /proc/self/io");
-    cluster.require(
-        JvmCounters.countsAllocations(),
-        "this JDK does not count allocations; use 17.0.9 or a later update of 17, or 21 or later");
     budget = CostBudget.load();
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("works", String.join(",", names));

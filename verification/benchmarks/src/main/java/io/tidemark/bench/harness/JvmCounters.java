@@ -4,9 +4,7 @@ import com.sun.management.ThreadMXBean;
 import com.sun.management.UnixOperatingSystemMXBean;
 import io.tidemark.testkit.internal.faults.FaultHooks;
 import java.lang.management.ManagementFactory;
-import java.lang.reflect.Method;
 import java.util.Arrays;
-import java.util.OptionalLong;
 
 /**
  * A snapshot of one JVM's cumulative counters and current resource usage, from which benchmarks
@@ -16,8 +14,7 @@ import java.util.OptionalLong;
  * @param messages the number of messages that actors have handled
  * @param frames the number of frames sent on data and client connections
  * @param flushes the number of flushes of files and directories
- * @param allocatedBytes the total heap allocation since the JVM started, or 0 unless {@link
- *     #countsAllocations}
+ * @param allocatedBytes the total heap allocation since the JVM started
  * @param openFiles the number of file descriptors, including sockets
  */
 public record JvmCounters(
@@ -34,7 +31,7 @@ public record JvmCounters(
         FaultHooks.messageCount(),
         FaultHooks.frameCount(),
         FaultHooks.flushCount(),
-        totalAllocatedBytes().orElse(0),
+        totalAllocatedBytes(),
         ManagementFactory.getMemoryMXBean().getHeapMemoryUsage().getUsed(),
         ManagementFactory.getThreadMXBean().getThreadCount(),
         ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix
@@ -42,23 +39,12 @@ public record JvmCounters(
             : 0);
   }
 
-  /** Returns whether this JVM reports its total allocation, as JDK 17.0.9 and JDK 21 do. */
-  public static boolean countsAllocations() {
-    return totalAllocatedBytes().isPresent();
-  }
-
   /**
    * Returns the bytes that all threads have allocated, including threads that have ended. A sum
    * over the live threads would be too low, because thread pools retire threads even under load.
-   * The method is called by reflection, because it is not part of the API of Java 17.
    */
-  private static OptionalLong totalAllocatedBytes() {
-    try {
-      Method total = ThreadMXBean.class.getMethod("getTotalThreadAllocatedBytes");
-      return OptionalLong.of((long) total.invoke(ManagementFactory.getThreadMXBean()));
-    } catch (ReflectiveOperationException e) {
-      return OptionalLong.empty();
-    }
+  private static long totalAllocatedBytes() {
+    return ((ThreadMXBean) ManagementFactory.getThreadMXBean()).getTotalThreadAllocatedBytes();
   }
 
   static JvmCounters parse(String text) {

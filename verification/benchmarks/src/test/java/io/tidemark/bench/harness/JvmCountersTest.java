@@ -1,7 +1,6 @@
 package io.tidemark.bench.harness;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
@@ -11,7 +10,6 @@ class JvmCountersTest {
 
   @Test
   void allocations_of_a_thread_that_ends_between_two_readings_are_counted() throws Exception {
-    assumeTrue(JvmCounters.countsAllocations(), "this JDK does not count allocations");
     AtomicReference<byte[]> array = new AtomicReference<>();
     Thread allocator = new Thread(() -> array.set(new byte[ARRAY_BYTES]));
     long before = JvmCounters.now().allocatedBytes();

@@ -103,17 +103,11 @@ public final class ProgressBar {
     shownStep = "";
   }
 
-  /**
-   * Returns whether the process is attached to a terminal. A console alone does not prove that,
-   * because JDK 22 to 24 provide one even when the output is piped.
-   */
-  @SuppressWarnings("SystemConsoleNull")
+  /** Returns whether the process is attached to a terminal, and not to a pipe or a file. */
+  @SuppressWarnings(
+      "SystemConsoleNull") // Since Java 25, a process without a terminal may have none.
   public static boolean hasTerminal() {
     Console console = System.console();
-    try {
-      return console != null && (boolean) Console.class.getMethod("isTerminal").invoke(console);
-    } catch (ReflectiveOperationException beforeJdk22) {
-      return true;
-    }
+    return console != null && console.isTerminal();
   }
 }

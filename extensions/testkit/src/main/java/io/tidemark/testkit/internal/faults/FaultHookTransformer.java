@@ -61,7 +61,7 @@ final class FaultHookTransformer implements ClassFileTransformer {
     missing.removeAll(transformer.instrumentedMethods);
     if (!missing.isEmpty()) {
       throw new IllegalStateException(
-          "cannot intercept %s in Java %s; use Java 17, or adapt the class InterceptedMethod"
+          "cannot intercept %s in Java %s; use Java 25, or adapt the class InterceptedMethod"
               .formatted(missing, Runtime.version()));
     }
   }

@@ -10,9 +10,6 @@ import com.fasterxml.jackson.core.json.PackageVersion;
 public final class JacksonVersion {
   private static final int MINOR = PackageVersion.VERSION.getMinorVersion();
 
-  /** Whether Jackson can print floating-point numbers independently of the JDK. */
-  public static final boolean PRINTS_SHORTEST_DECIMALS = MINOR >= 14;
-
   /** Whether parsers limit the length of strings and numbers. */
   public static final boolean LIMITS_VALUES = MINOR >= 15;
 

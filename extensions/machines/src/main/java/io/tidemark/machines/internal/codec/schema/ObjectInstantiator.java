@@ -3,6 +3,7 @@ package io.tidemark.machines.internal.codec.schema;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import io.tidemark.machines.internal.reflect.DataFields;
 import java.lang.invoke.MethodHandles;
+import java.lang.reflect.AccessFlag;
 import java.lang.reflect.AnnotatedElement;
 import java.lang.reflect.Constructor;
 import java.lang.reflect.Field;
@@ -28,9 +29,6 @@ import org.jspecify.annotations.Nullable;
  *     which is returned instead of a new object
  */
 public record ObjectInstantiator(List<Field> fields, Factory factory, boolean isSingleton) {
-  /** The class modifier bit for enums, which has no public constant in Java 17. */
-  private static final int ENUM_MODIFIER = 0x4000;
-
   interface Factory {
     Object create(Object[] values) throws ReflectiveOperationException;
   }
@@ -140,7 +138,7 @@ public record ObjectInstantiator(List<Field> fields, Factory factory, boolean is
    * handle, because reflection does not instantiate classes that are marked as enums.
    */
   private static Factory factoryFor(Constructor<?> constructor) {
-    if ((constructor.getDeclaringClass().getModifiers() & ENUM_MODIFIER) == 0) {
+    if (!constructor.getDeclaringClass().accessFlags().contains(AccessFlag.ENUM)) {
       return constructor::newInstance;
     }
     return values -> {

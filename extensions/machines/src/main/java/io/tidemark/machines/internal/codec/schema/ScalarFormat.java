@@ -71,10 +71,8 @@ public record ScalarFormat(
               canonicalFormat(Long.class, Token.NUMBER, Long::valueOf),
               canonicalFormat(BigInteger.class, Token.NUMBER, BigInteger::new),
               canonicalFormat(scala.math.BigInt.class, Token.NUMBER, scala.math.BigInt::apply),
-              floatingPointFormat(
-                  Double.class, it -> ShortestDecimal.ofDouble((double) it), Double::valueOf),
-              floatingPointFormat(
-                  Float.class, it -> ShortestDecimal.ofFloat((float) it), Float::valueOf),
+              floatingPointFormat(Double.class, Double::valueOf),
+              floatingPointFormat(Float.class, Float::valueOf),
               new ScalarFormat(BigDecimal.class, Token.NUMBER, Object::toString, BigDecimal::new),
               stringFormat(
                   scala.math.BigDecimal.class,
@@ -162,15 +160,14 @@ public record ScalarFormat(
   }
 
   /** Creates a floating-point format that rejects a number if parsing it would lose precision. */
-  private static ScalarFormat floatingPointFormat(
-      Class<?> type, Function<Object, String> print, Function<String, ?> parse) {
+  private static ScalarFormat floatingPointFormat(Class<?> type, Function<String, ?> parse) {
     return new ScalarFormat(
         type,
         Token.NUMBER,
-        print,
+        Object::toString,
         text -> {
           Object value = parse.apply(text);
-          String printed = print.apply(value);
+          String printed = value.toString();
           boolean isExact =
               printed.equals(text) || new BigDecimal(printed).compareTo(new BigDecimal(text)) == 0;
           return isExact ? value : null;

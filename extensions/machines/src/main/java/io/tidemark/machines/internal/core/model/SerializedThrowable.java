@@ -92,7 +92,7 @@ public record SerializedThrowable(String text, List<StackTraceElement> frames) {
     out.writeString(thrown.text())
         .writeList(
             thrown.frames(),
-            (unused, it) ->
+            (_, it) ->
                 out.writeString(it.getClassName())
                     .writeString(it.getMethodName())
                     .writeString(Objects.requireNonNullElse(it.getFileName(), ""))
