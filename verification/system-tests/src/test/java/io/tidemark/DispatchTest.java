@@ -2,6 +2,7 @@ package io.tidemark;
 
 import static java.util.function.Predicate.not;
 import static java.util.stream.Collectors.toCollection;
+import static java.util.stream.Collectors.toMap;
 import static java.util.stream.Collectors.toSet;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
@@ -16,16 +17,24 @@ import io.tidemark.internal.protocol.replica.ForwardedRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.replication.ReplicaEffect;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.constantpool.ClassEntry;
+import java.lang.classfile.constantpool.ConstantPool;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Java 17 has no switch over the kinds of a sealed type, so nothing but this finds a place that
- * does not know a new kind.
+ * Finds the places that do not know a new kind of a sealed type. The compiler does that only for a
+ * switch without a default, and not for other switches or for a chain of {@code instanceof} tests.
  */
 @Tag("long")
 class DispatchTest {
@@ -318,7 +327,7 @@ class DispatchTest {
           .importPackages("io.tidemark");
 
   @Test
-  void every_instanceof_chain_on_a_sealed_type_covers_all_subtypes_that_are_not_exempt() {
+  void every_dispatch_on_a_sealed_type_covers_all_subtypes_that_are_not_exempt() {
     Set<Class<?>> sealed =
         classes.stream()
             .filter(JavaClass::isInterface)
@@ -327,9 +336,14 @@ class DispatchTest {
             .collect(toSet());
     assertThat(sealed.size()).as(() -> "found only " + sealed).isGreaterThan(20);
 
+    Map<JavaClass, Set<String>> checkedTypes =
+        classes.stream().collect(toMap(origin -> origin, DispatchTest::typesCheckedBy));
     Set<String> ignored =
         sealed.stream()
-            .flatMap(type -> classes.stream().flatMap(origin -> missing(origin, type)))
+            .flatMap(
+                type ->
+                    classes.stream()
+                        .flatMap(origin -> missing(origin, checkedTypes.get(origin), type)))
             .collect(toCollection(TreeSet::new));
     Set<String> exempt =
         EXEMPTIONS.stream()
@@ -348,11 +362,7 @@ class DispatchTest {
   }
 
   /** The kinds that a dispatch does not name, each as "class, sealed type, kind". */
-  private static Stream<String> missing(JavaClass origin, Class<?> sealed) {
-    Set<String> checked =
-        origin.getInstanceofChecks().stream()
-            .map(check -> check.getRawType().getName())
-            .collect(toSet());
+  private static Stream<String> missing(JavaClass origin, Set<String> checked, Class<?> sealed) {
     Set<Class<?>> kinds =
         Stream.of(sealed.getPermittedSubclasses()).flatMap(DispatchTest::kindsOf).collect(toSet());
     List<Class<?>> others = kinds.stream().filter(it -> !checked.contains(it.getName())).toList();
@@ -360,6 +370,29 @@ class DispatchTest {
     return kinds.size() - others.size() >= MANY
         ? others.stream().map(kind -> dispatch + " " + kind.getSimpleName())
         : Stream.empty();
+  }
+
+  /** The names of the types in a class's {@code instanceof} tests and switches. */
+  private static Set<String> typesCheckedBy(JavaClass origin) {
+    return Stream.concat(
+            origin.getInstanceofChecks().stream().map(check -> check.getRawType().getName()),
+            caseLabelsOf(origin))
+        .collect(toSet());
+  }
+
+  /** A switch over types is compiled to a bootstrap method that has them as its arguments. */
+  private static Stream<String> caseLabelsOf(JavaClass origin) {
+    try (InputStream in = origin.getSource().orElseThrow().getUri().toURL().openStream()) {
+      ConstantPool pool = ClassFile.of().parse(in.readAllBytes()).constantPool();
+      return IntStream.range(0, pool.bootstrapMethodCount())
+          .mapToObj(pool::bootstrapMethodEntry)
+          .filter(it -> it.bootstrapMethod().reference().name().equalsString("typeSwitch"))
+          .flatMap(it -> it.arguments().stream())
+          .filter(ClassEntry.class::isInstance)
+          .map(label -> ((ClassEntry) label).asInternalName().replace('/', '.'));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   private static Stream<Class<?>> kindsOf(Class<?> type) {

@@ -482,34 +482,30 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private void execute(GroupMemberEffect effect) {
-    if (effect instanceof GroupMemberEffect.FindCoordinator) {
-      requestMetadata(TopicName.GROUPS);
-    } else if (effect instanceof GroupMemberEffect.Send send) {
-      String address = brokerAddresses.get(send.broker());
-      if (address != null) {
-        setup
-            .settings()
-            .client()
-            .nodes()
-            .tell(address, new AskGroup(send.requestId(), send.request(), responseAdapter));
+    switch (effect) {
+      case GroupMemberEffect.FindCoordinator _ -> requestMetadata(TopicName.GROUPS);
+      case GroupMemberEffect.Send send -> {
+        String address = brokerAddresses.get(send.broker());
+        if (address != null) {
+          setup
+              .settings()
+              .client()
+              .nodes()
+              .tell(address, new AskGroup(send.requestId(), send.request(), responseAdapter));
+        }
       }
-    } else if (effect instanceof GroupMemberEffect.Start start) {
-      startPartition(start.partition());
-    } else if (effect instanceof GroupMemberEffect.Revoke revoke) {
-      stopPartition(revoke.partition(), ConsumerEvent.Revoked::new);
-    } else if (effect instanceof GroupMemberEffect.Lost lost) {
-      stopPartition(lost.partition(), ConsumerEvent.Lost::new);
-    } else if (effect instanceof GroupMemberEffect.Committed committed) {
-      removePendingCommit(committed.token()).complete(Done.getInstance());
-    } else if (effect instanceof GroupMemberEffect.CommitFailed failed) {
-      removePendingCommit(failed.token())
-          .completeExceptionally(groupFailure(failed.error(), failed.reason()));
-    } else if (effect instanceof GroupMemberEffect.Rejected rejected) {
-      failStream(groupFailure(rejected.error(), rejected.reason()));
-    } else if (effect instanceof GroupMemberEffect.Left) {
-      hasLeftGroup = true;
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
+      case GroupMemberEffect.Start start -> startPartition(start.partition());
+      case GroupMemberEffect.Revoke revoke ->
+          stopPartition(revoke.partition(), ConsumerEvent.Revoked::new);
+      case GroupMemberEffect.Lost lost -> stopPartition(lost.partition(), ConsumerEvent.Lost::new);
+      case GroupMemberEffect.Committed committed ->
+          removePendingCommit(committed.token()).complete(Done.getInstance());
+      case GroupMemberEffect.CommitFailed failed ->
+          removePendingCommit(failed.token())
+              .completeExceptionally(groupFailure(failed.error(), failed.reason()));
+      case GroupMemberEffect.Rejected rejected ->
+          failStream(groupFailure(rejected.error(), rejected.reason()));
+      case GroupMemberEffect.Left _ -> hasLeftGroup = true;
     }
   }
 

@@ -205,23 +205,24 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   }
 
   private void handleQueueItem(SendQueueItem item) {
-    if (item instanceof OutgoingRecord record) {
-      submittedCount++;
-      checkForTopicChange();
-      try {
-        executeAll(core.send(record, drainStartedAt));
-      } catch (RuntimeException e) {
-        recordThatThrew = record;
-        throw e;
+    switch (item) {
+      case OutgoingRecord record -> {
+        submittedCount++;
+        checkForTopicChange();
+        try {
+          executeAll(core.send(record, drainStartedAt));
+        } catch (RuntimeException e) {
+          recordThatThrew = record;
+          throw e;
+        }
       }
-    } else if (item instanceof SendQueue.BeginTransaction begin) {
-      core.beginTransaction(begin.producer);
-    } else if (item instanceof SendQueue.Flush flush) {
-      long token = nextFlushToken++;
-      pendingFlushes.put(token, flush.done);
-      executeAll(core.flush(token, drainStartedAt));
-    } else {
-      throw new IllegalArgumentException("unknown item " + item);
+      case SendQueue.BeginTransaction begin -> core.beginTransaction(begin.producer);
+      case SendQueue.Flush flush -> {
+        long token = nextFlushToken++;
+        pendingFlushes.put(token, flush.done);
+        executeAll(core.flush(token, drainStartedAt));
+      }
+      default -> throw new IllegalArgumentException("unknown item " + item);
     }
   }
 
@@ -346,36 +347,34 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   }
 
   private void execute(ProducerEffect effect) {
-    if (effect instanceof ProducerEffect.SendBatch send) {
-      nodes.tellReplica(
-          brokerAddresses.get(send.leaderId()),
-          new ReplicaMessage.Ask(send.requestId(), send.request(), produceResponseAdapter));
-    } else if (effect instanceof ProducerEffect.Succeeded success) {
-      reportResults(
-          success.records(),
-          i -> new Results.Written(topic, success.partition(), success.offset(i)),
-          null);
-    } else if (effect instanceof ProducerEffect.Failed failure) {
-      reportResults(
-          failure.records(),
-          i -> null,
-          new ProducerException(
-              failure.error(),
-              topic,
-              failure.partition(),
-              failure.mayBeWritten(),
-              nodes.explain(failure.error(), failure.reason())));
-    } else if (effect instanceof ProducerEffect.RequestMetadata) {
-      nodes.describe(topic, metadataAdapter);
-    } else if (effect instanceof ProducerEffect.RequestProducerId request) {
-      nodes.sendToAny(
-          new AskController(request.requestId(), new InitProducerId(), producerIdAdapter));
-    } else if (effect instanceof ProducerEffect.Flushed flushed) {
-      results.completeFlush(
-          requireNonNull(
-              pendingFlushes.remove(flushed.token()), "the core completes each flush once"));
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
+    switch (effect) {
+      case ProducerEffect.SendBatch send ->
+          nodes.tellReplica(
+              brokerAddresses.get(send.leaderId()),
+              new ReplicaMessage.Ask(send.requestId(), send.request(), produceResponseAdapter));
+      case ProducerEffect.Succeeded success ->
+          reportResults(
+              success.records(),
+              i -> new Results.Written(topic, success.partition(), success.offset(i)),
+              null);
+      case ProducerEffect.Failed failure ->
+          reportResults(
+              failure.records(),
+              i -> null,
+              new ProducerException(
+                  failure.error(),
+                  topic,
+                  failure.partition(),
+                  failure.mayBeWritten(),
+                  nodes.explain(failure.error(), failure.reason())));
+      case ProducerEffect.RequestMetadata _ -> nodes.describe(topic, metadataAdapter);
+      case ProducerEffect.RequestProducerId request ->
+          nodes.sendToAny(
+              new AskController(request.requestId(), new InitProducerId(), producerIdAdapter));
+      case ProducerEffect.Flushed flushed ->
+          results.completeFlush(
+              requireNonNull(
+                  pendingFlushes.remove(flushed.token()), "the core completes each flush once"));
     }
   }
 

@@ -194,14 +194,12 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     if (nodes.metadata().isOutdated(metadataOffset)) {
       core.markMetadataOutdated();
     }
-    if (request instanceof Read read) {
-      return core.read(read.offset(), read.lastEpoch(), read.maxBytes(), now());
-    } else if (request instanceof ListOffset listOffset) {
-      return core.listOffset(listOffset.position(), listOffset.timestamp(), now());
-    } else if (request instanceof DeleteBefore delete) {
-      return core.deleteBefore(delete.offset(), now());
-    }
-    throw new IllegalArgumentException("unknown call " + request);
+    return switch (request) {
+      case Read read -> core.read(read.offset(), read.lastEpoch(), read.maxBytes(), now());
+      case ListOffset listOffset ->
+          core.listOffset(listOffset.position(), listOffset.timestamp(), now());
+      case DeleteBefore delete -> core.deleteBefore(delete.offset(), now());
+    };
   }
 
   private Behavior<Command> onResponseReceived(ResponseReceived received) {
@@ -288,56 +286,57 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   }
 
   private void execute(ReaderEffect effect) {
-    if (effect instanceof ReaderEffect.Send send) {
-      nodes.tellReplica(
-          brokerAddresses.get(send.broker()),
-          new ReplicaMessage.Ask(send.requestId(), send.request(), responseAdapter));
-    } else if (effect instanceof ReaderEffect.RequestMetadata lookup && lookup.routine()) {
-      nodes.describeShared(topic, metadataAdapter);
-    } else if (effect instanceof ReaderEffect.RequestMetadata) {
-      nodes.describe(topic, metadataAdapter);
-    } else if (effect instanceof ReaderEffect.CheckEpochWithController lookup) {
-      var request = new ConfirmForeignEpoch(topic, lookup.partition(), lookup.leaderEpoch());
-      nodes.sendToAny(new AskController(lookup.requestId(), request, epochCheckAdapter));
-    } else if (effect instanceof ReaderEffect.Deliver deliver) {
-      ((Read) requests.remove().request())
-          .result()
-          .complete(
-              new FetchResult(
-                  deliver.response(),
-                  deliver.broker(),
-                  requireNonNull(topicId, "metadata arrives before the first fetch")));
-    } else if (effect instanceof ReaderEffect.DeliverOffset deliver) {
-      ReaderRequest request = requests.remove().request();
-      if (request instanceof ListOffset listOffset) {
-        listOffset.result().complete(deliver.offset());
-      } else if (request instanceof DeleteBefore delete) {
-        delete.result().complete(deliver.offset());
-      } else {
-        throw new IllegalStateException("an offset does not answer " + request);
+    switch (effect) {
+      case ReaderEffect.Send send ->
+          nodes.tellReplica(
+              brokerAddresses.get(send.broker()),
+              new ReplicaMessage.Ask(send.requestId(), send.request(), responseAdapter));
+      case ReaderEffect.RequestMetadata lookup when lookup.routine() ->
+          nodes.describeShared(topic, metadataAdapter);
+      case ReaderEffect.RequestMetadata _ -> nodes.describe(topic, metadataAdapter);
+      case ReaderEffect.CheckEpochWithController lookup -> {
+        var request = new ConfirmForeignEpoch(topic, lookup.partition(), lookup.leaderEpoch());
+        nodes.sendToAny(new AskController(lookup.requestId(), request, epochCheckAdapter));
       }
-    } else if (effect instanceof ReaderEffect.OutOfRange outOfRange) {
-      failCurrentRequest(new OffsetOutOfRangeException(topic, partition, outOfRange.offset()));
-    } else if (effect instanceof ReaderEffect.ForeignOffset foreign) {
-      failCurrentRequest(new OffsetOutOfRangeException(topic, partition, foreign));
-    } else if (effect instanceof ReaderEffect.Truncated truncated) {
-      failCurrentRequest(
-          new LogTruncationException(new TopicPartition(topic, partition), truncated));
-    } else if (effect instanceof ReaderEffect.Rejected rejected) {
-      failCurrentRequest(
-          rejected.error() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
-              ? new ReadException(rejected.error(), topic, partition, core.lastFailure().reason())
-              : new ReadException(rejected.error(), topic, partition));
-    } else if (effect instanceof ReaderEffect.ReportError warning) {
-      EscapingLogger.of(getContext().getLog())
-          .warn(
-              "Cannot read {}-{}: {}: {}; the reader keeps trying",
-              topic,
-              partition,
-              warning.lastFailure().error(),
-              warning.lastFailure().reason());
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
+      case ReaderEffect.Deliver deliver ->
+          ((Read) requests.remove().request())
+              .result()
+              .complete(
+                  new FetchResult(
+                      deliver.response(),
+                      deliver.broker(),
+                      requireNonNull(topicId, "metadata arrives before the first fetch")));
+      case ReaderEffect.DeliverOffset deliver -> {
+        ReaderRequest request = requests.remove().request();
+        if (request instanceof ListOffset listOffset) {
+          listOffset.result().complete(deliver.offset());
+        } else if (request instanceof DeleteBefore delete) {
+          delete.result().complete(deliver.offset());
+        } else {
+          throw new IllegalStateException("an offset does not answer " + request);
+        }
+      }
+      case ReaderEffect.OutOfRange outOfRange ->
+          failCurrentRequest(new OffsetOutOfRangeException(topic, partition, outOfRange.offset()));
+      case ReaderEffect.ForeignOffset foreign ->
+          failCurrentRequest(new OffsetOutOfRangeException(topic, partition, foreign));
+      case ReaderEffect.Truncated truncated ->
+          failCurrentRequest(
+              new LogTruncationException(new TopicPartition(topic, partition), truncated));
+      case ReaderEffect.Rejected rejected ->
+          failCurrentRequest(
+              rejected.error() == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION
+                  ? new ReadException(
+                      rejected.error(), topic, partition, core.lastFailure().reason())
+                  : new ReadException(rejected.error(), topic, partition));
+      case ReaderEffect.ReportError warning ->
+          EscapingLogger.of(getContext().getLog())
+              .warn(
+                  "Cannot read {}-{}: {}: {}; the reader keeps trying",
+                  topic,
+                  partition,
+                  warning.lastFailure().error(),
+                  warning.lastFailure().reason());
     }
   }
 

@@ -130,17 +130,15 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   }
 
   private Behavior<Command> onReadResult(ReadResult readResult) {
-    if (readResult instanceof Fetched fetched) {
-      return onFetched(fetched);
-    } else if (readResult instanceof StartOffsetFound start) {
-      fetch(start.partition(), new ReadPosition(start.offset(), -1));
-      return execute(core.handleStartOffset(start.partition(), start.offset()));
-    } else if (readResult instanceof EndOffsetsFound ends) {
-      return execute(core.handleEndOffsets(ends.offsets()));
-    } else if (readResult instanceof ReadFailed failed) {
-      return onReadFailed(failed.failure());
-    }
-    throw new IllegalArgumentException("unknown answer " + readResult);
+    return switch (readResult) {
+      case Fetched fetched -> onFetched(fetched);
+      case StartOffsetFound start -> {
+        fetch(start.partition(), new ReadPosition(start.offset(), -1));
+        yield execute(core.handleStartOffset(start.partition(), start.offset()));
+      }
+      case EndOffsetsFound ends -> execute(core.handleEndOffsets(ends.offsets()));
+      case ReadFailed failed -> onReadFailed(failed.failure());
+    };
   }
 
   private Behavior<Command> onFetched(Fetched fetched) {
@@ -176,32 +174,30 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   }
 
   private void execute(TableEffect<K, V> effect) {
-    if (effect instanceof TableEffect.Changed<K, V> changed) {
-      view.applyChanges(changed.values());
-    } else if (effect instanceof TableEffect.Loaded<K, V> loaded) {
-      view.replace(loaded.values());
-    } else if (effect instanceof TableEffect.CaughtUp<K, V> caughtUp) {
-      view.completeCatchUps(caughtUp.sequenceNumber());
-    } else if (effect instanceof TableEffect.RequestMetadata) {
-      getContext()
-          .pipeToSelf(
-              settings.client().metadata().fetchMetadata(topic), TableActor::toLookupResult);
-    } else if (effect instanceof TableEffect.Read<K, V> read) {
-      pipeReadResult(
-          readers.open(read.topicId(), read.partition()),
-          offset -> new StartOffsetFound(read.partition(), offset));
-    } else if (effect instanceof TableEffect.FindEndOffsets) {
-      pipeReadResult(readers.fetchEndOffsets(), EndOffsetsFound::new);
-    } else if (effect instanceof TableEffect.StopReading<K, V> stop) {
-      EscapingLogger.of(getContext().getLog())
-          .warn("Table of topic '{}' loads again: {}", topic, stop.reason());
-      readers.close();
-      readers = new TableReaders<>(settings, topic, badRecords::logSkipped);
-    } else if (effect instanceof TableEffect.NoSuchTopic) {
-      ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
-      fail(new TopicException(error, topic, TopicDiscovery.NO_SUCH_TOPIC));
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
+    switch (effect) {
+      case TableEffect.Changed<K, V> changed -> view.applyChanges(changed.values());
+      case TableEffect.Loaded<K, V> loaded -> view.replace(loaded.values());
+      case TableEffect.CaughtUp<K, V> caughtUp -> view.completeCatchUps(caughtUp.sequenceNumber());
+      case TableEffect.RequestMetadata<?, ?> _ ->
+          getContext()
+              .pipeToSelf(
+                  settings.client().metadata().fetchMetadata(topic), TableActor::toLookupResult);
+      case TableEffect.Read<K, V> read ->
+          pipeReadResult(
+              readers.open(read.topicId(), read.partition()),
+              offset -> new StartOffsetFound(read.partition(), offset));
+      case TableEffect.FindEndOffsets<?, ?> _ ->
+          pipeReadResult(readers.fetchEndOffsets(), EndOffsetsFound::new);
+      case TableEffect.StopReading<K, V> stop -> {
+        EscapingLogger.of(getContext().getLog())
+            .warn("Table of topic '{}' loads again: {}", topic, stop.reason());
+        readers.close();
+        readers = new TableReaders<>(settings, topic, badRecords::logSkipped);
+      }
+      case TableEffect.NoSuchTopic<?, ?> _ -> {
+        ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+        fail(new TopicException(error, topic, TopicDiscovery.NO_SUCH_TOPIC));
+      }
     }
   }
 

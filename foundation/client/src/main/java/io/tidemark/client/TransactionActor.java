@@ -165,26 +165,25 @@ final class TransactionActor extends AbstractBehavior<TransactionActor.Command> 
   }
 
   private void execute(TransactionEffect effect) {
-    if (effect instanceof TransactionEffect.SendTransactionRequest send) {
-      nodes.tellReplica(
-          brokerAddresses.get(send.broker()),
-          new ReplicaMessage.Ask(send.requestId(), send.request(), transactionResponseAdapter));
-    } else if (effect instanceof TransactionEffect.SendGroupRequest send) {
-      String address = brokerAddresses.get(send.broker());
-      // Without an address, the request counts as lost, and the core retries it after its timeout.
-      if (address != null) {
-        nodes.tell(
-            address,
-            new BrokerMessage.AskGroup(send.requestId(), send.request(), groupResponseAdapter));
+    switch (effect) {
+      case TransactionEffect.SendTransactionRequest send ->
+          nodes.tellReplica(
+              brokerAddresses.get(send.broker()),
+              new ReplicaMessage.Ask(send.requestId(), send.request(), transactionResponseAdapter));
+      case TransactionEffect.SendGroupRequest send -> {
+        String address = brokerAddresses.get(send.broker());
+        // Without an address, the request counts as lost, and the core retries it after its
+        // timeout.
+        if (address != null) {
+          nodes.tell(
+              address,
+              new BrokerMessage.AskGroup(send.requestId(), send.request(), groupResponseAdapter));
+        }
       }
-    } else if (effect instanceof TransactionEffect.RequestMetadata send) {
-      nodes.describe(send.topic(), metadataAdapter);
-
-    } else if (effect instanceof TransactionEffect.Result) {
-      requireNonNull(result, "the core reports results only for requested operations")
-          .complete(effect);
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
+      case TransactionEffect.RequestMetadata send -> nodes.describe(send.topic(), metadataAdapter);
+      case TransactionEffect.Result _ ->
+          requireNonNull(result, "the core reports results only for requested operations")
+              .complete(effect);
     }
   }
 

@@ -157,30 +157,26 @@ public final class BrokerCore {
    */
   public List<BrokerEffect> on(BrokerInput input, long nowNanos) {
     List<BrokerEffect> effects = new ArrayList<>();
-    if (input instanceof BrokerInput.MetadataChanged changed) {
-      handleMetadataChange(changed.change().since(image), nowNanos, effects);
-    } else if (input instanceof BrokerInput.TimePassed) {
-      runDueWork(nowNanos, effects);
-    } else if (input instanceof BrokerInput.ControllerMoved moved) {
-      handleControllerChange(moved, nowNanos, effects);
-    } else if (input instanceof BrokerInput.ControllerResponded received) {
-      handleControllerResponse(received, nowNanos, effects);
-    } else if (input instanceof BrokerInput.ClockRead reading) {
-      handleClockReading(reading.wallClockMs(), nowNanos, effects);
-    } else if (input instanceof BrokerInput.StandbysLoaded standbys) {
-      lifecycle.setLoadedStandbys(standbys.partitions());
-    } else if (input instanceof BrokerInput.ShutdownRequested) {
-      beginControlledShutdown(nowNanos, effects);
-    } else if (input instanceof BrokerInput.ForwardRequested received) {
-      forwardToController(received.token(), received.request(), nowNanos, effects);
-    } else if (input instanceof BrokerInput.TopicRequested lookup) {
-      maybeCreateInternalTopic(lookup.topic(), nowNanos, effects);
-    } else if (input instanceof BrokerInput.PeerDied died) {
-      reportDeadBroker(died.brokerId(), died.incarnation(), nowNanos, effects);
-    } else if (input instanceof BrokerInput.PeerReached peer) {
-      peerContacts.recordContact(peer.address());
-    } else {
-      handleStorageInput(input, nowNanos, effects);
+    switch (input) {
+      case BrokerInput.MetadataChanged changed ->
+          handleMetadataChange(changed.change().since(image), nowNanos, effects);
+      case BrokerInput.TimePassed _ -> runDueWork(nowNanos, effects);
+      case BrokerInput.ControllerMoved moved -> handleControllerChange(moved, nowNanos, effects);
+      case BrokerInput.ControllerResponded received ->
+          handleControllerResponse(received, nowNanos, effects);
+      case BrokerInput.ClockRead reading ->
+          handleClockReading(reading.wallClockMs(), nowNanos, effects);
+      case BrokerInput.StandbysLoaded standbys ->
+          lifecycle.setLoadedStandbys(standbys.partitions());
+      case BrokerInput.ShutdownRequested _ -> beginControlledShutdown(nowNanos, effects);
+      case BrokerInput.ForwardRequested received ->
+          forwardToController(received.token(), received.request(), nowNanos, effects);
+      case BrokerInput.TopicRequested lookup ->
+          maybeCreateInternalTopic(lookup.topic(), nowNanos, effects);
+      case BrokerInput.PeerDied died ->
+          reportDeadBroker(died.brokerId(), died.incarnation(), nowNanos, effects);
+      case BrokerInput.PeerReached peer -> peerContacts.recordContact(peer.address());
+      default -> handleStorageInput(input, nowNanos, effects);
     }
     ticks.recordActivity(input, effects, nowNanos);
     return effects;
@@ -188,20 +184,18 @@ public final class BrokerCore {
 
   /** Handles the inputs about the disk's health, and about deleting and repairing logs. */
   private void handleStorageInput(BrokerInput input, long nowNanos, List<BrokerEffect> effects) {
-    if (input instanceof BrokerInput.ReplicaErased erased) {
-      handleLogErased(erased.partition(), effects);
-    } else if (input instanceof BrokerInput.DiskChecked check) {
-      handleDiskCheck(check, nowNanos, effects);
-    } else if (input instanceof BrokerInput.RepairProgressed progress) {
-      handleRepairProgress(progress, nowNanos, effects);
-    } else if (input instanceof BrokerInput.RangeRequested request) {
-      DamagedLogRepairer.handleRangeRequest(request, image, effects);
-    } else if (input instanceof BrokerInput.RangeFetched response) {
-      repairs.handleRangeResponse(response, image, nowNanos, effects);
-    } else if (input instanceof BrokerInput.LogQuarantined log) {
-      handleLogQuarantined(log.partition(), nowNanos, effects);
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
+    switch (input) {
+      case BrokerInput.ReplicaErased erased -> handleLogErased(erased.partition(), effects);
+      case BrokerInput.DiskChecked check -> handleDiskCheck(check, nowNanos, effects);
+      case BrokerInput.RepairProgressed progress ->
+          handleRepairProgress(progress, nowNanos, effects);
+      case BrokerInput.RangeRequested request ->
+          DamagedLogRepairer.handleRangeRequest(request, image, effects);
+      case BrokerInput.RangeFetched response ->
+          repairs.handleRangeResponse(response, image, nowNanos, effects);
+      case BrokerInput.LogQuarantined log ->
+          handleLogQuarantined(log.partition(), nowNanos, effects);
+      default -> throw new IllegalArgumentException("unknown input " + input);
     }
   }
 
@@ -211,22 +205,18 @@ public final class BrokerCore {
   public List<BrokerEffect> handleReplicaNotice(ReplicaNotice notice, long nowNanos) {
     List<BrokerEffect> effects = new ArrayList<>();
     ticks.markBusy(nowNanos);
-    if (notice instanceof ReplicaNotice.ViewReceived applied) {
-      views.recordConfirmation(applied.partition(), applied.view());
-      // The number of unconfirmed views is limited, so another view may have been waiting.
-      sendViews(nowNanos, effects);
-    } else if (notice instanceof ReplicaNotice.ReplicaRemoved removed) {
-      handleReplicaRemoved(removed, effects);
-    } else if (notice instanceof ReplicaNotice.ReplicaFailed failure) {
-      handleReplicaFailed(failure, nowNanos, effects);
-    } else if (notice instanceof ReplicaNotice.ReplicaRecovered recovered) {
-      handleReplicaRecovered(recovered.partition(), nowNanos, effects);
-    } else if (notice instanceof ReplicaNotice.DiskIsSlow) {
-      diskHealth.handleSlowWrite(nowNanos);
-    } else if (notice instanceof ReplicaNotice.DamageFound damage) {
-      handleDamageFound(damage, nowNanos, effects);
-    } else {
-      throw new IllegalArgumentException("unknown notice " + notice);
+    switch (notice) {
+      case ReplicaNotice.ViewReceived applied -> {
+        views.recordConfirmation(applied.partition(), applied.view());
+        // The number of unconfirmed views is limited, so another view may have been waiting.
+        sendViews(nowNanos, effects);
+      }
+      case ReplicaNotice.ReplicaRemoved removed -> handleReplicaRemoved(removed, effects);
+      case ReplicaNotice.ReplicaFailed failure -> handleReplicaFailed(failure, nowNanos, effects);
+      case ReplicaNotice.ReplicaRecovered recovered ->
+          handleReplicaRecovered(recovered.partition(), nowNanos, effects);
+      case ReplicaNotice.DiskIsSlow _ -> diskHealth.handleSlowWrite(nowNanos);
+      case ReplicaNotice.DamageFound damage -> handleDamageFound(damage, nowNanos, effects);
     }
     return effects;
   }

@@ -148,35 +148,30 @@ public final class ReplicaCore {
   }
 
   private void handleInput(ReplicaInput input, ReplicaStep step) {
-    if (input instanceof ReplicaInput.RequestReceived received) {
-      handleRequest(received, step);
-    } else if (input instanceof ReplicaInput.LogPersisted persisted) {
-      handlePersisted(persisted.log(), step);
-    } else if (input instanceof ReplicaInput.ResponseReceived reply) {
-      if (role instanceof Active active) {
-        active.handleResponse(reply.requestId(), reply.response(), step);
+    switch (input) {
+      case ReplicaInput.RequestReceived received -> handleRequest(received, step);
+      case ReplicaInput.LogPersisted persisted -> handlePersisted(persisted.log(), step);
+      case ReplicaInput.ResponseReceived reply -> {
+        if (role instanceof Active active) {
+          active.handleResponse(reply.requestId(), reply.response(), step);
+        }
       }
-    } else if (input instanceof ReplicaInput.IsrResponseReceived response) {
-      if (role instanceof PartitionLeaderRole leaderRole) {
-        leaderRole.handleIsrResponse(
-            response.requestId(), response.error(), response.state(), step);
+      case ReplicaInput.IsrResponseReceived response -> {
+        if (role instanceof PartitionLeaderRole leaderRole) {
+          leaderRole.handleIsrResponse(
+              response.requestId(), response.error(), response.state(), step);
+        }
       }
-    } else if (input instanceof ReplicaInput.RecordsSent sent) {
-      node.throttle().toFollowers().consume(sent.bytes(), step.now());
-    } else if (input instanceof ReplicaInput.TimePassed) {
-      handleTimePassed(step);
-    } else if (input instanceof ReplicaInput.ViewChanged changed) {
-      handleViewChange(changed.view(), step);
-    } else if (input instanceof ReplicaInput.LogRecovered recovered) {
-      handleLogRecovered(recovered.log(), step);
-    } else if (input instanceof ReplicaInput.LogFailed) {
-      stop("the leader's disk failed; it is unknown whether the record was written", step);
-    } else if (input instanceof ReplicaInput.Removed) {
-      stop("the partition has moved; it is unknown whether the record was written", step);
-    } else if (input instanceof ReplicaInput.Maintenance background) {
-      maintenance.handleInput(background, role, step);
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
+      case ReplicaInput.RecordsSent sent ->
+          node.throttle().toFollowers().consume(sent.bytes(), step.now());
+      case ReplicaInput.TimePassed _ -> handleTimePassed(step);
+      case ReplicaInput.ViewChanged changed -> handleViewChange(changed.view(), step);
+      case ReplicaInput.LogRecovered recovered -> handleLogRecovered(recovered.log(), step);
+      case ReplicaInput.LogFailed _ ->
+          stop("the leader's disk failed; it is unknown whether the record was written", step);
+      case ReplicaInput.Removed _ ->
+          stop("the partition has moved; it is unknown whether the record was written", step);
+      case ReplicaInput.Maintenance background -> maintenance.handleInput(background, role, step);
     }
   }
 

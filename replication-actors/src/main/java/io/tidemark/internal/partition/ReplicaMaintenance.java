@@ -75,32 +75,34 @@ final class ReplicaMaintenance {
    * that has ended is dropped.
    */
   void handleInput(ReplicaInput.Maintenance input, ReplicaRole role, ReplicaStep step) {
-    if (input instanceof ReplicaInput.CheckRetention check) {
-      if (role instanceof PartitionLeaderRole leaderRole) {
-        leaderRole.checkRetention(check, step);
+    switch (input) {
+      case ReplicaInput.CheckRetention check -> {
+        if (role instanceof PartitionLeaderRole leaderRole) {
+          leaderRole.checkRetention(check, step);
+        }
       }
-    } else if (input instanceof ReplicaInput.CheckCompaction check) {
-      if (mayCompact()) {
-        Map<Integer, FollowerProgress> followers =
-            role instanceof PartitionLeaderRole leaderRole
-                ? leaderRole.leader().followers()
-                : Map.of();
-        compactor().maybeStartPass(check, followers, step);
+      case ReplicaInput.CheckCompaction check -> {
+        if (mayCompact()) {
+          Map<Integer, FollowerProgress> followers =
+              role instanceof PartitionLeaderRole leaderRole
+                  ? leaderRole.leader().followers()
+                  : Map.of();
+          compactor().maybeStartPass(check, followers, step);
+        }
       }
-    } else if (input instanceof ReplicaInput.CompactionStepCompleted result) {
-      compactor().handleStepResult(result, step);
-    } else if (input instanceof ReplicaInput.LimitCompaction limit) {
-      compactionLimit = limit;
-    } else if (input instanceof ReplicaInput.UploadResult result) {
-      if (role instanceof PartitionLeaderRole leaderRole) {
-        leaderRole.handleUploadResult(result, step);
+      case ReplicaInput.CompactionStepCompleted result ->
+          compactor().handleStepResult(result, step);
+      case ReplicaInput.LimitCompaction limit -> compactionLimit = limit;
+      case ReplicaInput.UploadResult result -> {
+        if (role instanceof PartitionLeaderRole leaderRole) {
+          leaderRole.handleUploadResult(result, step);
+        }
       }
-    } else if (input instanceof ReplicaInput.BackupRead read) {
-      if (role instanceof RestoringRole restoringRole) {
-        restoringRole.handleBackupRead(read, step);
+      case ReplicaInput.BackupRead read -> {
+        if (role instanceof RestoringRole restoringRole) {
+          restoringRole.handleBackupRead(read, step);
+        }
       }
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
     }
   }
 

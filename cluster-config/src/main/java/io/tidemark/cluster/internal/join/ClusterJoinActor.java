@@ -248,21 +248,20 @@ final class ClusterJoinActor extends AbstractBehavior<Object> {
   }
 
   private void execute(Effect effect) {
-    if (effect instanceof Effect.SendToController send) {
-      node.broker().sendToController(Caller.APPLICATION, send.request(), response -> {});
-    } else if (effect instanceof Effect.Join join) {
-      cluster.join(addressOf(join.address()));
-    } else if (effect instanceof Effect.Restart) {
-      isExcluded = true;
-      if (!node.isMembershipNeeded().getAsBoolean()) {
-        log.warn(
-            "The node at {} is not in the Akka cluster that the controller quorum recognizes, and"
-                + " can join it only after a restart. It keeps running, because topics and state"
-                + " machines do not depend on that",
-            setup.address());
+    switch (effect) {
+      case Effect.SendToController send ->
+          node.broker().sendToController(Caller.APPLICATION, send.request(), response -> {});
+      case Effect.Join join -> cluster.join(addressOf(join.address()));
+      case Effect.Restart _ -> {
+        isExcluded = true;
+        if (!node.isMembershipNeeded().getAsBoolean()) {
+          log.warn(
+              "The node at {} is not in the Akka cluster that the controller quorum recognizes, and"
+                  + " can join it only after a restart. It keeps running, because topics and state"
+                  + " machines do not depend on that",
+              setup.address());
+        }
       }
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
 

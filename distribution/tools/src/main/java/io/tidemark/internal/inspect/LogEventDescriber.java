@@ -60,60 +60,59 @@ final class LogEventDescriber {
   }
 
   private void describeEvent(LogEvent event) {
-    if (event instanceof BatchesAppended e) {
-      withKind("batches-appended").withField("highWatermark", e.highWatermark());
-      batches = batchesOf(e.content());
-    } else if (event instanceof LeaderEpochStarted e) {
-      withKind("leader-epoch-started")
-          .withField("epoch", e.epoch())
-          .withField("startOffset", e.startOffset());
-    } else if (event instanceof LogTruncated e) {
-      withKind("log-truncated").withField("endOffset", e.endOffset());
-    } else if (event instanceof LogRestarted e) {
-      withKind("log-restarted").withField("startOffset", e.startOffset());
-      if (e.cleanedHighWatermark() > 0) {
-        withField("cleanedHighWatermark", e.cleanedHighWatermark());
+    switch (event) {
+      case BatchesAppended e -> {
+        withKind("batches-appended").withField("highWatermark", e.highWatermark());
+        batches = batchesOf(e.content());
       }
-    } else if (event instanceof LogEvent.CompactionStarted e) {
-      withKind("cleaning-started").withField("erases", e.erasesWriteAhead());
-    } else if (event instanceof LogEvent.CompactionStopped) {
-      withKind("cleaning-stopped");
-    } else if (event instanceof LogEvent.CompactionRecorded e) {
-      withKind("cleaning-recorded")
-          .withField("firstDirtyOffset", e.scan().firstDirtyOffset())
-          .withField("erasedUntil", e.erasure().erasedUntilMs());
-    } else if (event instanceof LogEvent.BatchesCompacted e) {
-      withKind("batches-cleaned");
-      batches = batchesOf(e.content());
-      if (e.completedRange() != null) {
-        withField("endOffset", e.completedRange().endOffset())
-            .withField("cleanedHighWatermark", e.completedRange().highWatermark());
+      case LeaderEpochStarted e ->
+          withKind("leader-epoch-started")
+              .withField("epoch", e.epoch())
+              .withField("startOffset", e.startOffset());
+      case LogTruncated e -> withKind("log-truncated").withField("endOffset", e.endOffset());
+      case LogRestarted e -> {
+        withKind("log-restarted").withField("startOffset", e.startOffset());
+        if (e.cleanedHighWatermark() > 0) {
+          withField("cleanedHighWatermark", e.cleanedHighWatermark());
+        }
       }
-    } else if (event instanceof HighWatermarkCheckpointed e) {
-      withKind("high-watermark-checkpointed").withField("highWatermark", e.highWatermark());
-    } else if (event instanceof LogEvent.ProducersLearned e) {
-      withKind("producers-learned").withField("producers", e.producers().asMap().size());
-    } else if (event instanceof LogEvent.ProducersAged e) {
-      withKind(e.expiresIdleProducers() ? "producers-expired" : "producers-aged")
-          .withField("highWatermark", e.highWatermark());
-    } else if (event instanceof LogStartAdvanced e) {
-      withKind("log-start-advanced").withField("startOffset", e.startOffset());
-    } else if (event instanceof SnapshotTaken e) {
-      withKind("snapshot-taken")
-          .withField("startOffset", e.startOffset())
-          .addSnapshotFields(e.snapshot());
-    } else if (event instanceof SnapshotInstalled e) {
-      withKind("snapshot-installed").addSnapshotFields(e.snapshot());
-    } else if (event instanceof VoteRecorded e) {
-      withKind("vote-recorded")
-          .withField("epoch", e.vote().epoch())
-          .withField("leaderId", e.vote().leaderId());
-      withField("votedFor", e.vote().votedFor())
-          .withField("votedDirectory", e.vote().votedDirectory());
-    } else if (event instanceof VotersRecorded e) {
-      withKind("voters-recorded").addVotersField(e.voters());
-    } else {
-      throw new IllegalArgumentException("unknown event " + event);
+      case LogEvent.CompactionStarted e ->
+          withKind("cleaning-started").withField("erases", e.erasesWriteAhead());
+      case LogEvent.CompactionStopped _ -> withKind("cleaning-stopped");
+      case LogEvent.CompactionRecorded e ->
+          withKind("cleaning-recorded")
+              .withField("firstDirtyOffset", e.scan().firstDirtyOffset())
+              .withField("erasedUntil", e.erasure().erasedUntilMs());
+      case LogEvent.BatchesCompacted e -> {
+        withKind("batches-cleaned");
+        batches = batchesOf(e.content());
+        if (e.completedRange() != null) {
+          withField("endOffset", e.completedRange().endOffset())
+              .withField("cleanedHighWatermark", e.completedRange().highWatermark());
+        }
+      }
+      case HighWatermarkCheckpointed e ->
+          withKind("high-watermark-checkpointed").withField("highWatermark", e.highWatermark());
+      case LogEvent.ProducersLearned e ->
+          withKind("producers-learned").withField("producers", e.producers().asMap().size());
+      case LogEvent.ProducersAged e ->
+          withKind(e.expiresIdleProducers() ? "producers-expired" : "producers-aged")
+              .withField("highWatermark", e.highWatermark());
+      case LogStartAdvanced e ->
+          withKind("log-start-advanced").withField("startOffset", e.startOffset());
+      case SnapshotTaken e ->
+          withKind("snapshot-taken")
+              .withField("startOffset", e.startOffset())
+              .addSnapshotFields(e.snapshot());
+      case SnapshotInstalled e -> withKind("snapshot-installed").addSnapshotFields(e.snapshot());
+      case VoteRecorded e -> {
+        withKind("vote-recorded")
+            .withField("epoch", e.vote().epoch())
+            .withField("leaderId", e.vote().leaderId());
+        withField("votedFor", e.vote().votedFor())
+            .withField("votedDirectory", e.vote().votedDirectory());
+      }
+      case VotersRecorded e -> withKind("voters-recorded").addVotersField(e.voters());
     }
   }
 

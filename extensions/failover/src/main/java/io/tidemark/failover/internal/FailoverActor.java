@@ -308,20 +308,15 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private void execute(List<FailoverEffect> effects) {
     for (FailoverEffect effect : effects) {
-      if (effect instanceof FailoverEffect.RenewLease renewal) {
-        sendLeaseRenewal(renewal);
-      } else if (effect instanceof FailoverEffect.Revoke revoke) {
-        startedNode()
-            .broker()
-            .sendToController(Caller.APPLICATION, revoke.request(), response -> {});
-      } else if (effect instanceof FailoverEffect.Down down) {
-        downMember(down.member());
-      } else if (effect instanceof FailoverEffect.ShutDownNode) {
-        shutDownNode();
-      } else if (effect instanceof FailoverEffect.Report report) {
-        logReport(report);
-      } else {
-        throw new IllegalArgumentException("unknown effect " + effect);
+      switch (effect) {
+        case FailoverEffect.RenewLease renewal -> sendLeaseRenewal(renewal);
+        case FailoverEffect.Revoke revoke ->
+            startedNode()
+                .broker()
+                .sendToController(Caller.APPLICATION, revoke.request(), response -> {});
+        case FailoverEffect.Down down -> downMember(down.member());
+        case FailoverEffect.ShutDownNode _ -> shutDownNode();
+        case FailoverEffect.Report report -> logReport(report);
       }
     }
   }

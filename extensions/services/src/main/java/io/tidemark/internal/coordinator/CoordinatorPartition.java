@@ -282,25 +282,23 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
 
   private void execute(List<CoordinatorEffect<A, R>> effects) {
     for (CoordinatorEffect<A, R> effect : effects) {
-      if (effect instanceof CoordinatorEffect.Append<A, R> append) {
-        append(core.encodeAndVerify(append.records(), kind::encode, kind::decode), -1);
-      } else if (effect instanceof CoordinatorEffect.Read<A, R> read) {
-        read(read.offset());
-      } else if (effect instanceof CoordinatorEffect.Reply<A, R> reply) {
-        requireNonNull(
-                responseHandlers.remove(reply.token()), "each request gets exactly one response")
-            .accept(reply.response());
-      } else if (effect instanceof CoordinatorEffect.DeleteBefore<A, R> delete) {
-        sendToLocalReplica(
-            new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
-      } else if (effect instanceof CoordinatorEffect.SendRequest<A, R> send) {
-        sender.sendWithRetries(
-            send.request(),
-            response -> runCore(() -> core.handleResponse(send.requestId(), response)));
-      } else if (effect instanceof CoordinatorEffect.Warn<A, R> warn) {
-        sender.warn("%s", warn.message());
-      } else {
-        throw new IllegalArgumentException("unknown effect " + effect);
+      switch (effect) {
+        case CoordinatorEffect.Append<A, R> append ->
+            append(core.encodeAndVerify(append.records(), kind::encode, kind::decode), -1);
+        case CoordinatorEffect.Read<A, R> read -> read(read.offset());
+        case CoordinatorEffect.Reply<A, R> reply ->
+            requireNonNull(
+                    responseHandlers.remove(reply.token()),
+                    "each request gets exactly one response")
+                .accept(reply.response());
+        case CoordinatorEffect.DeleteBefore<A, R> delete ->
+            sendToLocalReplica(
+                new DeleteRecordsRequest(id, core.epoch(), delete.offset()), deleted -> {});
+        case CoordinatorEffect.SendRequest<A, R> send ->
+            sender.sendWithRetries(
+                send.request(),
+                response -> runCore(() -> core.handleResponse(send.requestId(), response)));
+        case CoordinatorEffect.Warn<A, R> warn -> sender.warn("%s", warn.message());
       }
     }
   }

@@ -144,28 +144,27 @@ public sealed interface JournalCommand {
   }
 
   private void write(FieldWriter out) {
-    if (this instanceof Append append) {
-      out.writeVarlong(1)
-          .writeString(append.key())
-          .writeVarlong(append.number())
-          .writeVarlong(append.offset())
-          .writeVarlong(append.since());
-      out.writeList(
-          append.entries(),
-          (entryOut, entry) ->
-              entryOut
-                  .writeVarlong(entry.number())
-                  .writeVarlong(entry.keepFrom())
-                  .writeVarlong(entry.previous())
-                  .writeBytes(entry.value()));
-    } else if (this instanceof Purge purge) {
-      out.writeVarlong(2).writeString(purge.persistenceId()).writeString(purge.stateTag());
-    } else if (this instanceof Recover recover) {
-      out.writeVarlong(4).writeString(recover.key());
-    } else if (this instanceof WithDeadline withDeadline) {
-      withDeadline.command().write(out.writeVarlong(5).writeVarlong(withDeadline.deadlineMs()));
-    } else {
-      throw new IllegalArgumentException("unknown command " + this);
+    switch (this) {
+      case Append append -> {
+        out.writeVarlong(1)
+            .writeString(append.key())
+            .writeVarlong(append.number())
+            .writeVarlong(append.offset())
+            .writeVarlong(append.since());
+        out.writeList(
+            append.entries(),
+            (entryOut, entry) ->
+                entryOut
+                    .writeVarlong(entry.number())
+                    .writeVarlong(entry.keepFrom())
+                    .writeVarlong(entry.previous())
+                    .writeBytes(entry.value()));
+      }
+      case Purge purge ->
+          out.writeVarlong(2).writeString(purge.persistenceId()).writeString(purge.stateTag());
+      case Recover recover -> out.writeVarlong(4).writeString(recover.key());
+      case WithDeadline withDeadline ->
+          withDeadline.command().write(out.writeVarlong(5).writeVarlong(withDeadline.deadlineMs()));
     }
   }
 

@@ -84,30 +84,33 @@ public sealed interface JournalRecord {
 
   default ByteBuffer encode() {
     FieldWriter out = new FieldWriter();
-    if (this instanceof Events write) {
-      out.writeVarlong(1).writeVarlong(write.node()).writeList(write.events(), StoredEvent::write);
-    } else if (this instanceof EventsDeleted deletion) {
-      out.writeVarlong(2).writeVarlong(deletion.toSequenceNr());
-    } else if (this instanceof SnapshotPart part) {
-      out.writeVarlong(3).writeVarlong(part.sequenceNr()).writeVarlong(part.timestamp());
-      out.writeVarlong(part.index()).writeVarlong(part.count()).writeRaw(part.bytes());
-    } else if (this instanceof SnapshotRange range) {
-      out.writeVarlong(4).writeVarlong(range.minSequenceNr()).writeVarlong(range.maxSequenceNr());
-      out.writeVarlong(range.minTimestamp()).writeVarlong(range.maxTimestamp());
-    } else if (this instanceof State state) {
-      out.writeVarlong(5)
-          .writeVarlong(state.node())
-          .writeVarlong(state.revision())
-          .writeVarlong(state.timestamp())
-          .writeString(state.tag());
-      SerializedPayload.writeOptional(out, state.value());
-    } else if (this instanceof LargeValuePart part) {
-      out.writeVarlong(6).writeRaw(part.bytes());
-    } else if (this instanceof LargeValueCommit commit) {
-      out.writeVarlong(7).writeVarlong(commit.firstPart()).writeVarlong(commit.lastPart());
-      out.writeList(commit.tags(), FieldWriter::writeString);
-    } else {
-      throw new IllegalArgumentException("unknown record " + this);
+    switch (this) {
+      case Events write ->
+          out.writeVarlong(1)
+              .writeVarlong(write.node())
+              .writeList(write.events(), StoredEvent::write);
+      case EventsDeleted deletion -> out.writeVarlong(2).writeVarlong(deletion.toSequenceNr());
+      case SnapshotPart part -> {
+        out.writeVarlong(3).writeVarlong(part.sequenceNr()).writeVarlong(part.timestamp());
+        out.writeVarlong(part.index()).writeVarlong(part.count()).writeRaw(part.bytes());
+      }
+      case SnapshotRange range -> {
+        out.writeVarlong(4).writeVarlong(range.minSequenceNr()).writeVarlong(range.maxSequenceNr());
+        out.writeVarlong(range.minTimestamp()).writeVarlong(range.maxTimestamp());
+      }
+      case State state -> {
+        out.writeVarlong(5)
+            .writeVarlong(state.node())
+            .writeVarlong(state.revision())
+            .writeVarlong(state.timestamp())
+            .writeString(state.tag());
+        SerializedPayload.writeOptional(out, state.value());
+      }
+      case LargeValuePart part -> out.writeVarlong(6).writeRaw(part.bytes());
+      case LargeValueCommit commit -> {
+        out.writeVarlong(7).writeVarlong(commit.firstPart()).writeVarlong(commit.lastPart());
+        out.writeList(commit.tags(), FieldWriter::writeString);
+      }
     }
     return out.toBuffer();
   }

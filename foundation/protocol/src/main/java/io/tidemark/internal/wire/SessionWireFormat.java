@@ -46,26 +46,26 @@ final class SessionWireFormat {
   private SessionWireFormat() {}
 
   static void writeRequest(ByteBuffer out, SessionRequest request) {
-    if (request instanceof RunCommands commands) {
-      writeHeader(out, RUN_COMMANDS, request)
-          .putLong(commands.session())
-          .putLong(commands.secret());
-      out.putLong(commands.firstSequence()).putLong(commands.acknowledgedBelow());
-      ByteBuffer timeoutCodes = commands.timesLeft().codes().duplicate();
-      out.putInt(commands.timesLeft().ageMs()).putInt(timeoutCodes.remaining()).put(timeoutCodes);
-    } else if (request instanceof RunQueries queries) {
-      writeFlag(writeHeader(out, RUN_QUERIES, request), queries.linearizable());
-      out.putLong(queries.minOffset());
-    } else if (request instanceof WatchQuery watch) {
-      writeHeader(out, WATCH_QUERY, request).putLong(watch.fromOffset());
-    } else if (request instanceof OpenSession open) {
-      writeHeader(out, OPEN_SESSION, request).putLong(open.secret());
-    } else if (request instanceof QueryPeer query) {
-      writeHeader(out, QUERY_PEER, request).putLong(query.minOffset());
-    } else if (request instanceof ReportVersion report) {
-      writeHeader(out, REPORT_VERSION, request).putInt(report.brokerId()).putInt(report.version());
-    } else {
-      throw new IllegalArgumentException("no wire format for " + request);
+    switch (request) {
+      case RunCommands commands -> {
+        writeHeader(out, RUN_COMMANDS, request)
+            .putLong(commands.session())
+            .putLong(commands.secret());
+        out.putLong(commands.firstSequence()).putLong(commands.acknowledgedBelow());
+        ByteBuffer timeoutCodes = commands.timesLeft().codes().duplicate();
+        out.putInt(commands.timesLeft().ageMs()).putInt(timeoutCodes.remaining()).put(timeoutCodes);
+      }
+      case RunQueries queries -> {
+        writeFlag(writeHeader(out, RUN_QUERIES, request), queries.linearizable());
+        out.putLong(queries.minOffset());
+      }
+      case WatchQuery watch -> writeHeader(out, WATCH_QUERY, request).putLong(watch.fromOffset());
+      case OpenSession open -> writeHeader(out, OPEN_SESSION, request).putLong(open.secret());
+      case QueryPeer query -> writeHeader(out, QUERY_PEER, request).putLong(query.minOffset());
+      case ReportVersion report ->
+          writeHeader(out, REPORT_VERSION, request)
+              .putInt(report.brokerId())
+              .putInt(report.version());
     }
   }
 
@@ -98,17 +98,14 @@ final class SessionWireFormat {
   }
 
   static void writeResponse(ByteBuffer out, SessionResponse response) {
-    if (response instanceof Replied replied) {
-      out.put(REPLIED).putLong(replied.position());
-    } else if (response instanceof Opened opened) {
-      out.put(OPENED).putLong(opened.session());
-    } else if (response instanceof VersionNoted) {
-      out.put(VERSION_NOTED);
-    } else if (response instanceof Failed failed) {
-      write(out.put(FAILED), failed.error());
-      write(out, failed.message());
-    } else {
-      throw new IllegalArgumentException("no wire format for " + response);
+    switch (response) {
+      case Replied replied -> out.put(REPLIED).putLong(replied.position());
+      case Opened opened -> out.put(OPENED).putLong(opened.session());
+      case VersionNoted _ -> out.put(VERSION_NOTED);
+      case Failed failed -> {
+        write(out.put(FAILED), failed.error());
+        write(out, failed.message());
+      }
     }
   }
 

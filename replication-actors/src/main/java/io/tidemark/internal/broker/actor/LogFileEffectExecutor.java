@@ -92,44 +92,44 @@ final class LogFileEffectExecutor {
 
   void execute(BrokerEffect.LogFileEffect effect) {
     PartitionId partition = effect.partition();
-    if (effect instanceof BrokerEffect.RepairLog repair) {
-      context.pipeToSelf(
-          repair(repair),
-          (progress, failure) ->
-              new OperationCompleted(
-                  effect,
-                  new BrokerInput.RepairProgressed(
-                      partition,
-                      failure == null ? progress : new RepairProgress.Failed(failure.toString())),
-                  null));
-    } else if (effect instanceof BrokerEffect.FetchRange fetch) {
-      MissingRange range = fetch.range();
-      brokers.tell(
-          fetch.from().address(),
-          new BrokerMessage.FetchRange(
-              partition,
-              self,
-              range.fromOffset(),
-              range.untilOffset(),
-              range.epoch(),
-              range.isCompacted()));
-    } else if (effect instanceof BrokerEffect.SupplyRange supply) {
-      serveRange(supply);
-    } else if (effect instanceof BrokerEffect.QuarantineLog) {
-      startIfReplicaStopped(effect, disk::quarantine, new BrokerInput.LogQuarantined(partition));
-    } else if (effect instanceof BrokerEffect.EraseLog erase) {
-      startIfReplicaStopped(
-          effect,
-          erase.keepsFiles() ? this::keepFilesAndErase : disk::erase,
-          new BrokerInput.ReplicaErased(partition));
-    } else if (effect instanceof BrokerEffect.DeleteQuarantined) {
-      startOperation(effect, disk::deleteQuarantined, null);
-    } else if (effect instanceof BrokerEffect.KeepQuarantined) {
-      startOperation(effect, disk::keepQuarantined, null);
-    } else if (effect instanceof BrokerEffect.TrimQuarantined) {
-      startOperation(effect, disk::trimQuarantined, null);
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
+    switch (effect) {
+      case BrokerEffect.RepairLog repair ->
+          context.pipeToSelf(
+              repair(repair),
+              (progress, failure) ->
+                  new OperationCompleted(
+                      effect,
+                      new BrokerInput.RepairProgressed(
+                          partition,
+                          failure == null
+                              ? progress
+                              : new RepairProgress.Failed(failure.toString())),
+                      null));
+      case BrokerEffect.FetchRange fetch -> {
+        MissingRange range = fetch.range();
+        brokers.tell(
+            fetch.from().address(),
+            new BrokerMessage.FetchRange(
+                partition,
+                self,
+                range.fromOffset(),
+                range.untilOffset(),
+                range.epoch(),
+                range.isCompacted()));
+      }
+      case BrokerEffect.SupplyRange supply -> serveRange(supply);
+      case BrokerEffect.QuarantineLog _ ->
+          startIfReplicaStopped(
+              effect, disk::quarantine, new BrokerInput.LogQuarantined(partition));
+      case BrokerEffect.EraseLog erase ->
+          startIfReplicaStopped(
+              effect,
+              erase.keepsFiles() ? this::keepFilesAndErase : disk::erase,
+              new BrokerInput.ReplicaErased(partition));
+      case BrokerEffect.DeleteQuarantined _ ->
+          startOperation(effect, disk::deleteQuarantined, null);
+      case BrokerEffect.KeepQuarantined _ -> startOperation(effect, disk::keepQuarantined, null);
+      case BrokerEffect.TrimQuarantined _ -> startOperation(effect, disk::trimQuarantined, null);
     }
   }
 

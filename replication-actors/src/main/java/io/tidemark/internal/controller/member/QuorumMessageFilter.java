@@ -365,22 +365,21 @@ public final class QuorumMessageFilter {
    */
   void send(QuorumEffect.Message effect) {
     ControllerPort.Network network = components.network();
-    if (effect instanceof QuorumEffect.SendVoteRequest vote) {
-      staleDirectoryCheck
-          .expectationOf(vote.request().voterDirectory())
-          .ifPresent(
-              expected ->
-                  sendToMember(
-                      vote.to(),
-                      address -> network.sendVoteRequest(address, vote.request(), expected)));
-    } else if (effect instanceof QuorumEffect.SendBeginEpoch begin) {
-      sendToMember(begin.to(), address -> network.sendBeginQuorumEpoch(address, begin.message()));
-    } else if (effect instanceof QuorumEffect.SendEndEpoch end) {
-      sendToMember(end.to(), address -> network.sendEndQuorumEpoch(address, end.message()));
-    } else if (effect instanceof QuorumEffect.SendHello hello) {
-      sendHello(hello.address(), hello.request());
-    } else {
-      throw new IllegalArgumentException("unknown message " + effect);
+    switch (effect) {
+      case QuorumEffect.SendVoteRequest vote ->
+          staleDirectoryCheck
+              .expectationOf(vote.request().voterDirectory())
+              .ifPresent(
+                  expected ->
+                      sendToMember(
+                          vote.to(),
+                          address -> network.sendVoteRequest(address, vote.request(), expected)));
+      case QuorumEffect.SendBeginEpoch begin ->
+          sendToMember(
+              begin.to(), address -> network.sendBeginQuorumEpoch(address, begin.message()));
+      case QuorumEffect.SendEndEpoch end ->
+          sendToMember(end.to(), address -> network.sendEndQuorumEpoch(address, end.message()));
+      case QuorumEffect.SendHello hello -> sendHello(hello.address(), hello.request());
     }
   }
 

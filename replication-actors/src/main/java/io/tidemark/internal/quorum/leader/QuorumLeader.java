@@ -155,19 +155,19 @@ public final class QuorumLeader {
    * Handles a request for the metadata log. Every request gets a response, immediately or later.
    */
   public void handleRequest(long token, ReplicaRequest<?> request, QuorumStep step) {
-    if (request instanceof FetchRequest fetch) {
-      handleFetch(token, fetch, step);
-    } else if (request instanceof FetchSnapshotRequest snapshotRequest) {
-      handleFetchSnapshot(token, snapshotRequest, step);
-    } else if (request instanceof OffsetsForLeaderEpochRequest epochRequest) {
-      step.replicate(out -> core.handleOffsetsForLeaderEpoch(token, epochRequest, out));
-    } else {
-      step.respond(
-          token,
-          request.errorResponse(
-              ErrorCode.INVALID_REQUEST,
-              core.currentLeader(),
-              "clients cannot write to the metadata log; send requests to the controller instead"));
+    switch (request) {
+      case FetchRequest fetch -> handleFetch(token, fetch, step);
+      case FetchSnapshotRequest snapshotRequest ->
+          handleFetchSnapshot(token, snapshotRequest, step);
+      case OffsetsForLeaderEpochRequest epochRequest ->
+          step.replicate(out -> core.handleOffsetsForLeaderEpoch(token, epochRequest, out));
+      default ->
+          step.respond(
+              token,
+              request.errorResponse(
+                  ErrorCode.INVALID_REQUEST,
+                  core.currentLeader(),
+                  "clients cannot write to the metadata log; send requests to the controller instead"));
     }
   }
 
@@ -317,15 +317,13 @@ public final class QuorumLeader {
   /** Changes the voters. The new set is valid immediately, before it is committed (KIP-853). */
   public void changeVoters(long token, VoterChange change, QuorumStep step) {
     ChangeDecision decision = voterChanges.decide(change, step.now());
-    if (decision instanceof VoterChangeHandler.Accepted accepted) {
-      appendVoters(token, accepted.voters(), step);
-    } else if (decision instanceof VoterChangeHandler.AlreadyApplied) {
-      step.add(QuorumEffect.RespondToVoterChange.success(token));
-    } else if (decision instanceof VoterChangeHandler.Rejection rejection) {
-      step.add(
-          new QuorumEffect.RespondToVoterChange(token, rejection.error(), rejection.message()));
-    } else {
-      throw new IllegalArgumentException("unknown decision " + decision);
+    switch (decision) {
+      case VoterChangeHandler.Accepted accepted -> appendVoters(token, accepted.voters(), step);
+      case VoterChangeHandler.AlreadyApplied _ ->
+          step.add(QuorumEffect.RespondToVoterChange.success(token));
+      case VoterChangeHandler.Rejection rejection ->
+          step.add(
+              new QuorumEffect.RespondToVoterChange(token, rejection.error(), rejection.message()));
     }
   }
 

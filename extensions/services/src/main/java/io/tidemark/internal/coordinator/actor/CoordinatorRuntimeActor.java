@@ -224,46 +224,45 @@ public final class CoordinatorRuntimeActor
   }
 
   private void execute(CoordinatorRuntimeEffect effect) {
-    if (effect instanceof CoordinatorRuntimeEffect.Send send && send.broker() == setup.self()) {
-      setup.replicas().accept(send.request(), callbackFor(send.requestId()));
-    } else if (effect instanceof CoordinatorRuntimeEffect.Send send) {
-      setup
-          .remote()
-          .send(send.broker(), new ReplicaMessage.Ask(send.requestId(), send.request(), replies));
-
-    } else if (effect instanceof CoordinatorRuntimeEffect.SendToController toController) {
-      setup.controller().accept(toController.request(), callbackFor(toController.requestId()));
-    } else if (effect instanceof CoordinatorRuntimeEffect.LimitCompaction limit) {
-      setup
-          .compactionLimits()
-          .accept(
-              limit.partition(),
-              new ReplicaInput.LimitCompaction(limit.offset(), limit.noLagBytes()));
-    } else if (effect instanceof CoordinatorRuntimeEffect.Yield next) {
-      callbackFor(next.requestId()).accept(next.response());
-    } else if (effect instanceof CoordinatorRuntimeEffect.Offload offload) {
-      getContext()
-          .pipeToSelf(
-              CompletableFuture.supplyAsync(
-                  offload.work(),
-                  getContext()
-                      .getSystem()
-                      .dispatchers()
-                      .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))),
-              (done, failure) ->
-                  failure == null
-                      ? new ResponseReceived(offload.requestId(), done)
-                      : new OffloadFailed(failure));
-    } else if (effect instanceof CoordinatorRuntimeEffect.Fault fault) {
-      faults.report(fault.source(), fault.cause());
-    } else if (effect instanceof CoordinatorRuntimeEffect.Report report) {
-      if (report.warning()) {
-        EscapingLogger.of(getContext().getLog()).warn(report.message());
-      } else {
-        EscapingLogger.of(getContext().getLog()).info(report.message());
+    switch (effect) {
+      case CoordinatorRuntimeEffect.Send send when send.broker() == setup.self() ->
+          setup.replicas().accept(send.request(), callbackFor(send.requestId()));
+      case CoordinatorRuntimeEffect.Send send ->
+          setup
+              .remote()
+              .send(
+                  send.broker(), new ReplicaMessage.Ask(send.requestId(), send.request(), replies));
+      case CoordinatorRuntimeEffect.SendToController toController ->
+          setup.controller().accept(toController.request(), callbackFor(toController.requestId()));
+      case CoordinatorRuntimeEffect.LimitCompaction limit ->
+          setup
+              .compactionLimits()
+              .accept(
+                  limit.partition(),
+                  new ReplicaInput.LimitCompaction(limit.offset(), limit.noLagBytes()));
+      case CoordinatorRuntimeEffect.Yield next ->
+          callbackFor(next.requestId()).accept(next.response());
+      case CoordinatorRuntimeEffect.Offload offload ->
+          getContext()
+              .pipeToSelf(
+                  CompletableFuture.supplyAsync(
+                      offload.work(),
+                      getContext()
+                          .getSystem()
+                          .dispatchers()
+                          .lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"))),
+                  (done, failure) ->
+                      failure == null
+                          ? new ResponseReceived(offload.requestId(), done)
+                          : new OffloadFailed(failure));
+      case CoordinatorRuntimeEffect.Fault fault -> faults.report(fault.source(), fault.cause());
+      case CoordinatorRuntimeEffect.Report report -> {
+        if (report.warning()) {
+          EscapingLogger.of(getContext().getLog()).warn(report.message());
+        } else {
+          EscapingLogger.of(getContext().getLog()).info(report.message());
+        }
       }
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
     }
   }
 

@@ -204,21 +204,20 @@ public final class JournalState implements ReplicatedState {
 
   /** Runs a decoded command on the leader, and returns the encoded reply. */
   private ByteBuffer dispatchCommand(JournalCommand command) {
-    if (command instanceof Append append) {
-      return handleAppend(append);
-    } else if (command instanceof Purge purge) {
-      return handlePurge(purge);
-    } else if (command instanceof JournalCommand.Recover recover) {
-      return encodeReplyWithPosition(
-          /* accepted= */ true, latestHead(recover.key(), encodeKey(recover.key())));
-    } else if (command instanceof JournalCommand.WithDeadline withDeadline) {
-      if (requireLog().timestamp() >= withDeadline.deadlineMs()) {
-        // The sender may have timed out, and the entity may have recovered without this write.
-        return encodeReplyWithPosition(/* accepted= */ false, StreamHead.NONE);
+    return switch (command) {
+      case Append append -> handleAppend(append);
+      case Purge purge -> handlePurge(purge);
+      case JournalCommand.Recover recover ->
+          encodeReplyWithPosition(
+              /* accepted= */ true, latestHead(recover.key(), encodeKey(recover.key())));
+      case JournalCommand.WithDeadline withDeadline -> {
+        if (requireLog().timestamp() >= withDeadline.deadlineMs()) {
+          // The sender may have timed out, and the entity may have recovered without this write.
+          yield encodeReplyWithPosition(/* accepted= */ false, StreamHead.NONE);
+        }
+        yield dispatchCommand(withDeadline.command());
       }
-      return dispatchCommand(withDeadline.command());
-    }
-    throw new IllegalArgumentException("unknown command " + command);
+    };
   }
 
   /** Returns the leader's log, and throws if this replica is not the leader. */

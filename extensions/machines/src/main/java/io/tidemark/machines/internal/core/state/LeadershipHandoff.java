@@ -270,20 +270,23 @@ public final class LeadershipHandoff {
   }
 
   private boolean hasCapability(RequiredCapability capability) {
-    if (capability instanceof RequiredCapability.Version required) {
-      // Do not claim the version while a peer can read something that this replica cannot, because
-      // that may be the reason for the rollback.
-      return logic.settings().version() >= required.version() && !polls.hasMoreCapablePeer();
-    } else if (capability instanceof RequiredCapability.ComputeState state) {
-      if (state.equals(EmptyStateHistory.SERVE_NEW_MACHINES)) {
-        return store.empty.acceptsDeletedState();
+    return switch (capability) {
+      case RequiredCapability.Version required -> {
+        // Do not claim the version while a peer can read something that this replica cannot,
+        // because that may be the reason for the rollback.
+        yield logic.settings().version() >= required.version() && !polls.hasMoreCapablePeer();
       }
-      MachineState<?> machine =
-          requireNonNull(store.find(state.machineId()), "the caller has loaded the state machine");
-      return machine.state() != null;
-    } else if (capability instanceof RequiredCapability.ReadRequest request) {
-      return MachineFailure.canDeserialize(logic, request.message());
-    }
-    throw new IllegalArgumentException("unexpected " + capability);
+      case RequiredCapability.ComputeState state -> {
+        if (state.equals(EmptyStateHistory.SERVE_NEW_MACHINES)) {
+          yield store.empty.acceptsDeletedState();
+        }
+        MachineState<?> machine =
+            requireNonNull(
+                store.find(state.machineId()), "the caller has loaded the state machine");
+        yield machine.state() != null;
+      }
+      case RequiredCapability.ReadRequest request ->
+          MachineFailure.canDeserialize(logic, request.message());
+    };
   }
 }

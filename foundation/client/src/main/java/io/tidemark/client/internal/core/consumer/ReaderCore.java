@@ -252,18 +252,18 @@ public final class ReaderCore {
     PartitionId id = partitionId();
     int epoch = requireState().leaderEpoch();
     boolean isLeader = broker == requireState().leader();
-    if (pendingRead instanceof PendingRead.Fetch pendingFetch) {
-      boolean acceptsRedirect = now >= leaderOnlyUntil && isLeader;
-      var consumer = new Fetcher.Consumer(acceptsRedirect ? rack : "", isolation);
-      return FetchRequest.of(
-              consumer, id, epoch, pendingFetch.offset(), MAX_WAIT_MS, pendingFetch.maxBytes())
-          .withLastFetchedEpoch(isLeader ? pendingFetch.lastEpoch() : -1);
-    } else if (pendingRead instanceof PendingRead.OffsetLookup offset) {
-      return new ListOffsetsRequest(id, epoch, offset.position(), offset.timestamp(), isolation);
-    } else if (pendingRead instanceof PendingRead.Deletion deletion) {
-      return new DeleteRecordsRequest(id, epoch, deletion.offset());
-    }
-    throw new IllegalStateException("unknown request " + pendingRead);
+    return switch (pendingRead) {
+      case PendingRead.Fetch pendingFetch -> {
+        boolean acceptsRedirect = now >= leaderOnlyUntil && isLeader;
+        var consumer = new Fetcher.Consumer(acceptsRedirect ? rack : "", isolation);
+        yield FetchRequest.of(
+                consumer, id, epoch, pendingFetch.offset(), MAX_WAIT_MS, pendingFetch.maxBytes())
+            .withLastFetchedEpoch(isLeader ? pendingFetch.lastEpoch() : -1);
+      }
+      case PendingRead.OffsetLookup offset ->
+          new ListOffsetsRequest(id, epoch, offset.position(), offset.timestamp(), isolation);
+      case PendingRead.Deletion deletion -> new DeleteRecordsRequest(id, epoch, deletion.offset());
+    };
   }
 
   /**
