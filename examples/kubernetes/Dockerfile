@@ -24,4 +24,5 @@ USER 1000
 ENTRYPOINT ["java", "-XX:SharedArchiveFile=/app/classes.jsa", \
   "-XX:Tier4InvocationThreshold=50000", "-XX:Tier4MinInvocationThreshold=6000", \
   "-XX:Tier4CompileThreshold=150000", "-XX:Tier4BackEdgeThreshold=400000", \
+  "--sun-misc-unsafe-memory-access=allow", "--enable-native-access=ALL-UNNAMED", \
   "tickets.TicketPod"]
