@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.core.consumer;
 
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
@@ -252,7 +253,7 @@ public final class ReaderCore {
     PartitionId id = partitionId();
     int epoch = requireState().leaderEpoch();
     boolean isLeader = broker == requireState().leader();
-    return switch (pendingRead) {
+    return switch (requireNonNull(pendingRead, "a request is sent only for a pending read")) {
       case PendingRead.Fetch pendingFetch -> {
         boolean acceptsRedirect = now >= leaderOnlyUntil && isLeader;
         var consumer = new Fetcher.Consumer(acceptsRedirect ? rack : "", isolation);
