@@ -271,11 +271,10 @@ public final class LeadershipHandoff {
 
   private boolean hasCapability(RequiredCapability capability) {
     return switch (capability) {
-      case RequiredCapability.Version required -> {
-        // Do not claim the version while a peer can read something that this replica cannot,
-        // because that may be the reason for the rollback.
-        yield logic.settings().version() >= required.version() && !polls.hasMoreCapablePeer();
-      }
+      // Do not claim the version while a peer can read something that this replica cannot, because
+      // that may be the reason for the rollback.
+      case RequiredCapability.Version required ->
+          logic.settings().version() >= required.version() && !polls.hasMoreCapablePeer();
       case RequiredCapability.ComputeState state -> {
         if (state.equals(EmptyStateHistory.SERVE_NEW_MACHINES)) {
           yield store.empty.acceptsDeletedState();
