@@ -106,6 +106,7 @@ public final class LocalStorage implements Extension {
   private final BackgroundDeleter deleter;
   private final DiskSpaceMonitor diskSpace;
   private final StorageScrubber scrubber;
+  private final DirectoryChanges changes = new DirectoryChanges();
   private volatile DamageListener damageListener = (id, damage) -> {};
 
   private LocalStorage(
@@ -308,9 +309,12 @@ public final class LocalStorage implements Extension {
    * on the disk.
    */
   public void quarantineLog(String persistenceId) throws IOException {
-    repairer.abandon(persistenceId);
-    quarantine.quarantine(logs.log(persistenceId));
-    forgetLog(persistenceId);
+    changes.run(
+        () -> {
+          repairer.abandon(persistenceId);
+          quarantine.quarantine(logs.log(persistenceId));
+          forgetLog(persistenceId);
+        });
   }
 
   /**
@@ -318,12 +322,16 @@ public final class LocalStorage implements Extension {
    * returns in the background. Blocks on the disk.
    */
   public void deleteLog(String persistenceId) throws IOException {
-    repairer.abandon(persistenceId);
-    // Delete the snapshots first. If a crash left them behind, a new log with the same ID would
-    // recover from them.
-    trash.moveToTrash(directory.snapshotFolder().resolve(LogFolderNames.encode(persistenceId)));
-    logs.remove(persistenceId, () -> trash.moveToTrash(logs.folder(persistenceId)));
-    forgetLog(persistenceId);
+    changes.run(
+        () -> {
+          repairer.abandon(persistenceId);
+          // Delete the snapshots first. If a crash left them behind, a new log with the same ID
+          // would recover from them.
+          trash.moveToTrash(
+              directory.snapshotFolder().resolve(LogFolderNames.encode(persistenceId)));
+          logs.remove(persistenceId, () -> trash.moveToTrash(logs.folder(persistenceId)));
+          forgetLog(persistenceId);
+        });
   }
 
   /**
@@ -342,7 +350,10 @@ public final class LocalStorage implements Extension {
 
   /** Deletes the damaged copy of a log that has been restored. Blocks on the disk. */
   public void deleteQuarantined(String persistenceId) throws IOException {
-    trash.moveToTrash(directory.quarantineFolder().resolve(LogFolderNames.encode(persistenceId)));
+    changes.run(
+        () ->
+            trash.moveToTrash(
+                directory.quarantineFolder().resolve(LogFolderNames.encode(persistenceId))));
   }
 
   /**
@@ -350,7 +361,12 @@ public final class LocalStorage implements Extension {
    * deletes it. Blocks on the disk.
    */
   public void keepQuarantined(String persistenceId) throws IOException {
-    quarantine.keepForOperator(LogFolderNames.encode(persistenceId));
+    changes.run(() -> quarantine.keepForOperator(LogFolderNames.encode(persistenceId)));
+  }
+
+  /** Deletes the records of a damaged copy that the log has again. Blocks on the disk. */
+  public void trimQuarantined(String persistenceId) throws IOException {
+    changes.run(() -> repairer.trimQuarantined(persistenceId));
   }
 
   /** Lists the persistence IDs whose damaged logs {@link #quarantineLog} has moved aside. */
@@ -446,6 +462,7 @@ public final class LocalStorage implements Extension {
     boolean cleanShutdown = false;
     scrubber.stop();
     try {
+      changes.close();
       repairer.close();
       for (JournalWriterPool pool : writerPools.values()) {
         pool.close();

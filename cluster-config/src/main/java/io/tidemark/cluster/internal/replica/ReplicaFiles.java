@@ -143,7 +143,7 @@ public final class ReplicaFiles implements LogFileOperations {
 
   @Override
   public CompletionStage<Void> trimQuarantined(PartitionId partition) {
-    return changes.run(() -> storage.repairer().trimQuarantined(persistenceIdOf(partition)));
+    return changes.run(() -> storage.trimQuarantined(persistenceIdOf(partition)));
   }
 
   @Override
