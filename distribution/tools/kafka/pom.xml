@@ -20,6 +20,7 @@
       <artifactId>kafka-tools</artifactId>
       <version>${kafka.version}</version>
     </dependency>
+    <!-- It must match the version of SLF4J's API that Kafka brings. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
@@ -69,7 +70,7 @@
       </build>
     </profile>
     <profile>
-      <!-- For tests: also the broker, Connect and Streams. -->
+      <!-- For tests: also the broker, Connect, Streams and MirrorMaker. -->
       <id>all</id>
       <dependencies>
         <dependency>
@@ -87,35 +88,14 @@
           <artifactId>kafka-streams</artifactId>
           <version>${kafka.version}</version>
         </dependency>
-        <!-- Only the two connectors for files; the worker has the version above. -->
         <dependency>
           <groupId>org.apache.kafka</groupId>
           <artifactId>connect-file</artifactId>
-          <version>3.9.1</version>
-          <exclusions>
-            <exclusion>
-              <groupId>*</groupId>
-              <artifactId>*</artifactId>
-            </exclusion>
-          </exclusions>
-        </dependency>
-      </dependencies>
-    </profile>
-    <!-- MirrorMaker 2 uses internal classes of Connect, so all of its jars need its version. -->
-    <profile>
-      <id>mirror</id>
-      <properties>
-        <kafka.version>4.3.0</kafka.version>
-      </properties>
-      <dependencies>
-        <dependency>
-          <groupId>org.apache.kafka</groupId>
-          <artifactId>connect-mirror</artifactId>
           <version>${kafka.version}</version>
         </dependency>
         <dependency>
           <groupId>org.apache.kafka</groupId>
-          <artifactId>connect-runtime</artifactId>
+          <artifactId>connect-mirror</artifactId>
           <version>${kafka.version}</version>
         </dependency>
       </dependencies>

@@ -74,10 +74,9 @@ class ToolsTest {
             "{\"version\":1,\"partitions\":[{\"topic\":\"payments\",\"partition\":0,\"offset\":10}]}"));
     assertEquals(Numbers.from(11, 100), consume(90, from));
 
-    String jars = Program.start("../../distribution/tools/kafka/fetch mirror").result().get(0);
     var command =
         Program.words("org.apache.kafka.connect.mirror.MirrorMaker %s", documentedSettings());
-    try (Program mirror = Program.java(Program.SMALL, jars, command)) {
+    try (Program mirror = Program.java(Program.SMALL, KafkaTools.classPath(), command)) {
       Polling.until(
           "the translated offset",
           () ->
