@@ -16,8 +16,8 @@
     <maven.install.skip>true</maven.install.skip>
     <!-- It is never published. -->
     <maven.deploy.skip>true</maven.deploy.skip>
-    <!-- As Spring Boot 3.5 brings it. -->
-    <other.jackson.version>2.21.4</other.jackson.version>
+    <!-- As Spring Boot 4.2 selects it. -->
+    <other.jackson.version>2.21.8</other.jackson.version>
     <other.jackson.annotations.version>2.21</other.jackson.annotations.version>
     <forks.plain>2</forks.plain>
     <forks.long>2</forks.long>
