@@ -90,9 +90,8 @@ public final class PekkoEdition {
           new Rule(
               "akka-stream-kafka_2\\.13:\\S+ (org.apache.kafka:kafka-clients):[\\d.]+",
               "pekko-connectors-kafka_2.13:1.1.0 $1:3.8.0"),
-          // Pekko needs version 2 of SLF4J, which in turn needs a newer logging backend.
+          // Pekko needs version 2 of SLF4J.
           new Rule("SLF4J 1\\.7", "SLF4J 2"),
-          new Rule("(slf4j-simple</artifactId>\\s*<version>)1\\.7\\.\\d+", "$12.0.20"),
           new Rule(
               "https://doc\\.akka\\.io/docs/akka-(projection|management)/([\\d.]+|current)/",
               "https://pekko.apache.org/docs/pekko-$1/current/"),

@@ -38,6 +38,7 @@
       <artifactId>akka-serialization-jackson_2.13</artifactId>
       <version>2.8.5</version>
     </dependency>
+    <!-- The oldest supported version, which is the one that Akka brings. -->
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
