@@ -42,6 +42,16 @@ final class CoreNodes implements AutoCloseable {
     this.voterCount = voterCount;
     this.settings = settings;
     this.ports = FreePorts.find(voterCount + 1);
+    try {
+      formCluster();
+    } catch (IOException | RuntimeException | AssertionError failure) {
+      // The test gets no object to close, and the processes would take CPU time from later tests.
+      close();
+      throw failure;
+    }
+  }
+
+  private void formCluster() throws IOException {
     for (int id = 1; id <= voterCount; id++) {
       start(id);
     }
