@@ -14,6 +14,10 @@
   <version>1</version>
   <description>A node in a Spring Boot application that finishes its requests before it stops</description>
 
+  <properties>
+    <java.version>25</java.version>
+  </properties>
+
   <dependencyManagement>
     <dependencies>
       <dependency>
