@@ -46,7 +46,13 @@
     </dependency>
     <dependency>
       <groupId>org.scalatest</groupId>
-      <artifactId>scalatest_2.13</artifactId>
+      <artifactId>scalatest-wordspec_2.13</artifactId>
+      <version>3.2.20</version>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>org.scalatest</groupId>
+      <artifactId>scalatest-shouldmatchers_2.13</artifactId>
       <version>3.2.20</version>
       <scope>test</scope>
     </dependency>
