@@ -65,7 +65,11 @@ class OrderlyStopTest {
     synchronized (lines) {
       assertEquals(
           List.of(),
-          lines.list.stream().filter(it -> it.getLevel().isGreaterOrEqual(Level.WARN)).toList());
+          lines.list.stream()
+              .filter(it -> it.getLevel().isGreaterOrEqual(Level.WARN))
+              // On a busy host, Akka correctly warns that its own heartbeats are late.
+              .filter(it -> !it.getLoggerName().matches(".*(FailureDetector|ClusterHeartbeat)"))
+              .toList());
     }
   }
 

@@ -415,6 +415,8 @@ class EmbeddedNodeTest {
     assertThat(log.list)
         .filteredOn(it -> it.getLevel().isGreaterOrEqual(Level.WARN))
         .filteredOn(it -> nodes == 1 || it.getTimeStamp() < stopBeganAt || !isAboutPeers(it))
+        // On a busy host, Akka correctly warns that its own heartbeats are late.
+        .filteredOn(it -> !it.getLoggerName().matches(".*(FailureDetector|ClusterHeartbeat)"))
         .map(ILoggingEvent::getFormattedMessage)
         // The multi-node test kit on this module's class path has an older version.
         .filteredOn(it -> !it.contains("multi-node-testkit"))
