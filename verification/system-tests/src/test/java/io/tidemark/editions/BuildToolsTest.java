@@ -5,6 +5,7 @@ import static io.tidemark.editions.InstalledEditions.isInstalled;
 import static io.tidemark.editions.InstalledEditions.write;
 import static io.tidemark.editions.ResolvedJars.assertNotMixed;
 import static java.util.stream.Collectors.joining;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -86,6 +87,21 @@ class BuildToolsTest {
         snippets("docs/how-to/pekko.md", "Scala 3") + "fork := true\n");
 
     assertHasRun(editions.runSbt(project, "run"), "1.1.3");
+  }
+
+  /**
+   * By default, Maven installs a hard link to the jar in the clone. The next build would then
+   * overwrite this module's installed jar with the one that lacks Kafka's classes, so {@code
+   * .mvn/maven.config} makes Maven install a copy.
+   */
+  @Test
+  void a_later_build_in_the_clone_does_not_change_an_installed_jar() throws Exception {
+    Path jar = editions.installedJar("tidemark-kafka-protocol");
+    Path asInstalled = Files.copy(jar, work.resolve("as-installed.jar"));
+
+    editions.rebuild("extensions/kafka-protocol");
+
+    assertThat(Files.mismatch(jar, asInstalled)).as("the first changed byte").isEqualTo(-1);
   }
 
   /** Tidemark comes first, which is the order in which its versions win a tie. */

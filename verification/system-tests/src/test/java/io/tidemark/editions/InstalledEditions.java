@@ -87,6 +87,18 @@ final class InstalledEditions {
     return edition.resolve("verification/system-tests/build-tools").resolve(name);
   }
 
+  /** Returns the jar of a module of the edition for Akka in the private repository. */
+  Path installedJar(String artifact) throws IOException {
+    try (Stream<Path> files = Files.walk(repositoryForMaven.resolve("io/tidemark/" + artifact))) {
+      return files.filter(file -> file.toString().endsWith(".jar")).findAny().orElseThrow();
+    }
+  }
+
+  /** Builds a module of the edition for Akka again, without installing it. */
+  void rebuild(String module) throws IOException, InterruptedException {
+    run(sources, "mvn", "-B", "-q", "package", "-Dmaven.test.skip", "-pl", module);
+  }
+
   /** Runs a command, which must succeed, and returns its output. */
   String run(Path directory, String... command) throws IOException, InterruptedException {
     Path log = Files.createTempFile(sources.getParent(), "command", ".log");
