@@ -7,14 +7,13 @@ import io.tidemark.common.Acl.Resource;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.security.ReservedResources;
 import io.tidemark.internal.text.HostAddresses;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Set;
-import org.pcollections.HashTreePMap;
-import org.pcollections.HashTreePSet;
-import org.pcollections.PMap;
-import org.pcollections.PSet;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 import org.pcollections.PSortedSet;
 import org.pcollections.TreePSet;
 
@@ -24,7 +23,7 @@ import org.pcollections.TreePSet;
  * for all topics does not allow writes to the topics of Tidemark's locks and scheduled jobs.
  */
 public final class AclsImage {
-  static final AclsImage NONE = new AclsImage(TreePSet.empty(), HashTreePMap.empty());
+  static final AclsImage NONE = new AclsImage(TreePSet.empty());
 
   private static final String WILDCARD_PRINCIPAL = Acl.USER + Acl.ANY;
   private static final Map<Operation, Set<Operation>> IMPLIED_BY =
@@ -50,14 +49,13 @@ public final class AclsImage {
   private final PSortedSet<Acl> all;
 
   /**
-   * The rules indexed by principal and resource, so that authorizing a request need not scan them
-   * all.
+   * Null until the first check needs it. Threads that race to build it get equal results, and the
+   * unmodifiable wrapper publishes the contents safely through its final field (JLS 17.5).
    */
-  private final PMap<Key, PSet<Acl>> index;
+  private @Nullable Map<Key, List<Acl>> index;
 
-  private AclsImage(PSortedSet<Acl> all, PMap<Key, PSet<Acl>> index) {
+  private AclsImage(PSortedSet<Acl> all) {
     this.all = all;
-    this.index = index;
   }
 
   /** Returns all rules in their natural order. */
@@ -66,19 +64,26 @@ public final class AclsImage {
   }
 
   AclsImage plus(Acl acl) {
-    Key key = Key.of(acl);
-    return new AclsImage(all.plus(acl), index.plus(key, rulesFor(key).plus(acl)));
+    return new AclsImage(all.plus(acl));
   }
 
   AclsImage minus(Acl acl) {
-    Key key = Key.of(acl);
-    PSet<Acl> remaining = rulesFor(key).minus(acl);
-    return new AclsImage(
-        all.minus(acl), remaining.isEmpty() ? index.minus(key) : index.plus(key, remaining));
+    return new AclsImage(all.minus(acl));
   }
 
-  private PSet<Acl> rulesFor(Key key) {
-    return index.getOrDefault(key, HashTreePSet.empty());
+  /**
+   * Looks up rules in an index, so that a check need not scan them all. The index is built again
+   * after a change, which is rare. Persistent collections would avoid that, but they allocate
+   * objects for each lookup and each rule, and one request can name thousands of resources.
+   */
+  private List<Acl> rulesFor(Key key) {
+    Map<Key, List<Acl>> rulesByKey = index;
+    if (rulesByKey == null) {
+      rulesByKey =
+          Collections.unmodifiableMap(all.stream().collect(Collectors.groupingBy(Key::of)));
+      index = rulesByKey;
+    }
+    return rulesByKey.getOrDefault(key, Collections.emptyList());
   }
 
   /**
@@ -127,19 +132,20 @@ public final class AclsImage {
     if (name == null || name.isEmpty()) {
       return false;
     }
+    Key[] keys = {
+      new Key(principal, access.resource(), name),
+      new Key(principal, access.resource(), Acl.ANY),
+      new Key(WILDCARD_PRINCIPAL, access.resource(), name),
+      new Key(WILDCARD_PRINCIPAL, access.resource(), Acl.ANY)
+    };
     boolean allowed = false;
-    for (String rulePrincipal : List.of(principal, WILDCARD_PRINCIPAL)) {
-      for (String ruleName : List.of(name, Acl.ANY)) {
-        PSet<Acl> rules = index.get(new Key(rulePrincipal, access.resource(), ruleName));
-        // Avoid iterating an empty persistent set, which allocates many objects, because one
-        // request can name thousands of resources.
-        for (Acl acl : rules == null ? Set.<Acl>of() : rules) {
-          if (acl.covers(name) && applies(acl, host, access.operation())) {
-            if (acl.permission() == Permission.DENY) {
-              return false;
-            }
-            allowed |= ReservedResources.isGrantableBy(acl, access);
+    for (Key key : keys) {
+      for (Acl acl : rulesFor(key)) {
+        if (acl.covers(name) && applies(acl, host, access.operation())) {
+          if (acl.permission() == Permission.DENY) {
+            return false;
           }
+          allowed |= ReservedResources.isGrantableBy(acl, access);
         }
       }
     }

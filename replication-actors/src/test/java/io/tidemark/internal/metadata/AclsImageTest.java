@@ -12,6 +12,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import com.sun.management.ThreadMXBean;
 import io.tidemark.common.Acl;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.config.AclChanges;
@@ -19,6 +20,7 @@ import io.tidemark.internal.controller.decision.MetadataBatchBuilder;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterAcls;
+import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -120,6 +122,35 @@ class AclsImageTest {
         .forEach(i -> create(Acl.allow(ALICE, READ, TOPIC, "t" + i)));
 
     assertEquals(ErrorCode.INVALID_REQUEST, create(READS));
+  }
+
+  @Test
+  void a_check_allocates_nothing_for_each_rule_that_it_reads() {
+    AclsImage rules = AclsImage.NONE;
+    for (int i = 0; i < AclChanges.MAX_ACLS; i++) {
+      rules = rules.plus(Acl.allow(ALICE, READ, TOPIC, "t" + i).prefixed());
+    }
+    RequiredPermission read = RequiredPermission.topic(READ, "orders");
+    ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
+    // The first check also builds the index.
+    assertFalse(rules.allows(ALICE, HOST, read));
+
+    long before = threads.getCurrentThreadAllocatedBytes();
+    rules.allows(ALICE, HOST, read);
+    long bytes = threads.getCurrentThreadAllocatedBytes() - before;
+
+    assertTrue(bytes < AclChanges.MAX_ACLS, bytes + " bytes");
+  }
+
+  @Test
+  void a_change_after_a_check_takes_effect_and_leaves_the_older_image_alone() {
+    RequiredPermission read = RequiredPermission.topic(READ, "orders");
+    AclsImage granted = AclsImage.NONE.plus(READS);
+    assertTrue(granted.allows(ALICE, HOST, read));
+
+    assertFalse(granted.minus(READS).allows(ALICE, HOST, read));
+    assertFalse(granted.plus(Acl.deny(ALICE, READ, TOPIC, "*")).allows(ALICE, HOST, read));
+    assertTrue(granted.allows(ALICE, HOST, read));
   }
 
   @Test
