@@ -8,6 +8,7 @@ import java.net.DatagramSocket;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Runs in a pod, and lets the scenarios reach the service "tickets" through "kubectl exec". Port
@@ -19,6 +20,9 @@ import java.net.Socket;
 public final class Relay {
   private static final int CONNECT_TIMEOUT_MILLIS = 5_000;
   private static final int RESPONSE_TIMEOUT_MILLIS = 70_000;
+  private static final int FIRST_SOURCE_PORT = 10_000;
+  private static final int SOURCE_PORTS = 20_000;
+  private static final AtomicInteger CONNECTIONS = new AtomicInteger();
 
   public static void main(String[] args) throws IOException {
     InetSocketAddress service = new InetSocketAddress(InetAddress.getByName("tickets"), 80);
@@ -35,6 +39,7 @@ public final class Relay {
 
   private static String send(InetSocketAddress service, String request) {
     try (Socket socket = new Socket()) {
+      socket.bind(new InetSocketAddress(nextSourcePort()));
       socket.connect(service, CONNECT_TIMEOUT_MILLIS);
       socket.setSoTimeout(RESPONSE_TIMEOUT_MILLIS);
       socket.getOutputStream().write((request + " HTTP/1.0\r\n\r\n").getBytes(UTF_8));
@@ -47,6 +52,14 @@ public final class Relay {
     } catch (IOException e) {
       return "failed " + e;
     }
+  }
+
+  /**
+   * Uses the ports in turn. The kernel remembers an unanswered connection attempt for two minutes,
+   * and would send a new connection from the same port to the same pod, even if that pod is gone.
+   */
+  private static int nextSourcePort() {
+    return FIRST_SOURCE_PORT + CONNECTIONS.getAndIncrement() % SOURCE_PORTS;
   }
 
   private static void printReports() {
