@@ -1,6 +1,8 @@
 package io.tidemark.internal.protocol;
 
+import java.util.ArrayList;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 
 /**
@@ -16,6 +18,9 @@ import java.util.Map;
  * nobody reads the error, so the request is never repeated. If a client repeats a request without
  * having waited for the response, the Kafka port reports that as a new connection.
  *
+ * <p>Other requests may come between a request and its retry. For example, Kafka's Java client can
+ * retry two requests to add partitions in turn, so several rejected requests are remembered.
+ *
  * <p>Invariant: a producer has at most one current connection. Forgetting it is always safe and
  * costs one retry, so a new coordinator or partition leader simply starts with an empty instance.
  */
@@ -25,14 +30,32 @@ public final class ProducerConnections {
       "the request was not applied, because it could be a delayed request of an earlier transaction; a retry on the same connection is accepted";
 
   static final int MAX_PRODUCERS = 10_000;
+  static final int MAX_REJECTED_REQUESTS = 16;
 
   /**
    * The connection from which a producer's latest request came.
    *
-   * @param rejectedRequest the hash of the request that must be repeated, unless the connection is
-   *     already confirmed
+   * @param rejectedRequests the hashes of the requests whose retry would confirm the connection,
+   *     oldest first; empty once it is confirmed
    */
-  private record Latest(long connection, boolean isConfirmed, int rejectedRequest) {}
+  private record Latest(long connection, List<Integer> rejectedRequests) {
+    boolean isConfirmed() {
+      return rejectedRequests.isEmpty();
+    }
+
+    /**
+     * Adds a rejected request. A full list keeps its first entry, to which a client returns if it
+     * retries many requests in turn, and its newest ones, in case the client has given that one up.
+     */
+    Latest withRejection(int requestHash) {
+      List<Integer> hashes = new ArrayList<>(rejectedRequests);
+      if (hashes.size() == MAX_REJECTED_REQUESTS) {
+        hashes.remove(1);
+      }
+      hashes.add(requestHash);
+      return new Latest(connection, hashes);
+    }
+  }
 
   /** By producer ID, with the least recently used producer first. */
   private final Map<Long, Latest> latestByProducer = new LinkedHashMap<>();
@@ -50,12 +73,16 @@ public final class ProducerConnections {
       return true;
     }
     Latest latest = latestByProducer.get(producer.producerId());
-    boolean isAdmitted =
-        latest != null
-            && latest.connection() == producer.connection()
-            && (latest.isConfirmed() || latest.rejectedRequest() == requestHash);
-    put(producer.producerId(), new Latest(producer.connection(), isAdmitted, requestHash));
-    return isAdmitted;
+    if (latest == null || latest.connection() != producer.connection()) {
+      put(producer.producerId(), new Latest(producer.connection(), List.of(requestHash)));
+      return false;
+    }
+    if (latest.isConfirmed() || latest.rejectedRequests().contains(requestHash)) {
+      confirm(producer);
+      return true;
+    }
+    put(producer.producerId(), latest.withRejection(requestHash));
+    return false;
   }
 
   /** Returns whether the producer's latest request was rejected, and has not been repeated yet. */
@@ -65,12 +92,14 @@ public final class ProducerConnections {
   }
 
   /**
-   * Makes a request's connection the current one without a retry. The caller must know that the
-   * request cannot belong to an earlier transaction.
+   * Makes a request's connection the current one without a further retry. The caller must know that
+   * the request cannot belong to an earlier transaction.
    */
   public void confirm(TransactionalProducer producer) {
     if (producer.legacy()) {
-      put(producer.producerId(), new Latest(producer.connection(), /* isConfirmed= */ true, 0));
+      put(
+          producer.producerId(),
+          new Latest(producer.connection(), /* rejectedRequests= */ List.of()));
     }
   }
 

@@ -3,7 +3,10 @@ package io.tidemark.internal.protocol;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class ProducerConnectionsTest {
   private static final long PRODUCER_ID = 7;
@@ -37,6 +40,32 @@ class ProducerConnectionsTest {
 
   @Test
   void a_second_delayed_request_on_an_abandoned_connection_does_not_pass_as_a_retry() {
+    assertFalse(connections.admit(ON_OLD, REQUEST));
+    assertFalse(connections.admit(ON_OLD, OTHER_REQUEST));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 3, 1_000})
+  void a_producer_that_retries_several_requests_in_turn_is_admitted_in_the_second_round(int count) {
+    IntStream.range(0, count).forEach(request -> assertFalse(connections.admit(ON_NEW, request)));
+
+    IntStream.range(0, count).forEach(request -> assertTrue(connections.admit(ON_NEW, request)));
+  }
+
+  @Test
+  void a_producer_that_retries_only_its_last_two_requests_in_turn_is_admitted() {
+    int count = 2 * ProducerConnections.MAX_REJECTED_REQUESTS;
+    IntStream.range(0, count).forEach(request -> assertFalse(connections.admit(ON_NEW, request)));
+
+    assertTrue(connections.admit(ON_NEW, count - 2));
+  }
+
+  @Test
+  void a_delayed_retry_is_not_admitted_after_the_producer_has_used_another_connection() {
+    assertFalse(connections.admit(ON_OLD, REQUEST));
+    assertFalse(connections.admit(ON_OLD, OTHER_REQUEST));
+    assertFalse(connections.admit(ON_NEW, REQUEST));
+
     assertFalse(connections.admit(ON_OLD, REQUEST));
     assertFalse(connections.admit(ON_OLD, OTHER_REQUEST));
   }
