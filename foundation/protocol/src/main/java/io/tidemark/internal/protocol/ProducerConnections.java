@@ -50,7 +50,7 @@ public final class ProducerConnections {
     Latest withRejection(int requestHash) {
       List<Integer> hashes = new ArrayList<>(rejectedRequests);
       if (hashes.size() == MAX_REJECTED_REQUESTS) {
-        hashes.remove(1);
+        hashes.remove(/* index */ 1);
       }
       hashes.add(requestHash);
       return new Latest(connection, hashes);
