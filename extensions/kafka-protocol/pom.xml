@@ -126,6 +126,13 @@
       <dependencies>
         <dependency>
           <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-common</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
+          <groupId>io.tidemark</groupId>
           <artifactId>tidemark-testkit</artifactId>
           <scope>test</scope>
         </dependency>

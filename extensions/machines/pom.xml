@@ -36,6 +36,13 @@
       </activation>
       <dependencies>
         <dependency>
+          <groupId>io.tidemark</groupId>
+          <artifactId>tidemark-common</artifactId>
+          <version>${project.version}</version>
+          <type>test-jar</type>
+          <scope>test</scope>
+        </dependency>
+        <dependency>
           <groupId>ch.qos.logback</groupId>
           <artifactId>logback-classic</artifactId>
           <scope>test</scope>

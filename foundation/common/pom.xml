@@ -72,7 +72,7 @@
         <artifactId>maven-jar-plugin</artifactId>
         <executions>
           <execution>
-            <!-- JavaCommand and ProjectTree, for the tests of other modules. -->
+            <!-- JavaCommand, ProjectTree and Seeds, for the tests of other modules. -->
             <id>jvm</id>
             <goals>
               <goal>test-jar</goal>
@@ -80,6 +80,7 @@
             <configuration>
               <includes>
                 <include>io/tidemark/jvm/**</include>
+                <include>META-INF/services/**</include>
               </includes>
             </configuration>
           </execution>

@@ -16,6 +16,7 @@ import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -23,7 +24,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
@@ -95,7 +95,7 @@ class JournalFailoverTest {
           .handle((done, failure) -> 0)
           .join();
     }
-    int partition = ThreadLocalRandom.current().nextInt(JournalTopic.MAX_PARTITIONS);
+    int partition = Math.floorMod(Seeds.ofThisRun(), JournalTopic.MAX_PARTITIONS);
     return IntStream.range(0, JournalTopic.MAX_PARTITIONS)
         .map(it -> kit.leader("__journal", (partition + it) % JournalTopic.MAX_PARTITIONS))
         .filter(it -> it != 1)

@@ -27,10 +27,10 @@ import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import java.time.Duration;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -291,7 +291,7 @@ class JournalPluginTest {
   @Tag("long")
   void a_large_event_a_large_atomic_write_and_a_large_durable_state_are_recovered() {
     byte[] large = new byte[16 << 20];
-    ThreadLocalRandom.current().nextBytes(large);
+    new Random(1).nextBytes(large);
     List<Integer> many = IntStream.range(0, 12_000).boxed().toList();
 
     Notebook.of("huge").write((Object) large).write(many.toArray());

@@ -8,6 +8,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.protocol.OperationKind;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.internal.MachineTypeAccess;
 import io.tidemark.machines.internal.MachineTypeLogic;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.Test;
 /** The shipped lock and its claims, on the shipped runtime, with pauses and slow clocks. */
 class LockSimulationTest {
   private static final int SEEDS = Integer.getInteger("tidemark.lock.runs", 100);
-  private static final long FIRST_SEED = Long.getLong("tidemark.lock.seed", System.nanoTime());
+  private static final long FIRST_SEED = Seeds.fromProperty("tidemark.lock.seed");
   private static final int TIME_TO_LIVE_MS = 400;
   private static final long RENEW_NANOS = MILLISECONDS.toNanos(100);
   private static final MachineTypeLogic<?> LOGIC =

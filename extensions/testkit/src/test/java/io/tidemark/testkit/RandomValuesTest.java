@@ -4,6 +4,7 @@ import static io.tidemark.testkit.internal.nodes.InProcessNodes.await;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.jvm.Seeds;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
@@ -34,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Random values of random declared types are commands, events, snapshots and replies. */
 @Tag("long")
-@Tag("share-state-machine-crashes")
+@Tag("state-machine-crashes")
 class RandomValuesTest {
   private static final int TYPES = Integer.getInteger("tidemark.values.types", 50);
 
@@ -67,7 +68,7 @@ class RandomValuesTest {
   @SuppressWarnings("unchecked")
   void values_of_random_types_survive_compaction_and_a_restart_unchanged_or_are_rejected_on_write(
       @TempDir Path directory) throws Exception {
-    long seed = Long.getLong("tidemark.values.seed", new Random().nextLong());
+    long seed = Seeds.fromProperty("tidemark.values.seed");
     System.out.println("-Dtidemark.values.seed=" + seed);
     List<String> sources = compile(new RandomTypes(new Random(seed)), directory);
     try (var loader =

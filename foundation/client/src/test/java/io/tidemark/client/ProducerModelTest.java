@@ -3,6 +3,7 @@ package io.tidemark.client;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.client.internal.producer.ProducerModel;
+import io.tidemark.jvm.Seeds;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
@@ -11,7 +12,7 @@ import org.junit.jupiter.api.Test;
  * -Dtidemark.producer.rounds=10000 -Dtidemark.producer.seed=<seed>}.
  */
 class ProducerModelTest {
-  private static final long SEED = Long.getLong("tidemark.producer.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.producer.seed");
   private static final int ROUNDS = Integer.getInteger("tidemark.producer.rounds", 300);
   private static final int STEPS = 600;
 

@@ -9,6 +9,7 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.storage.log.DamagedLogException;
 import io.tidemark.internal.storage.log.SegmentLogFixture;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.FileSystemException;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Batches that are sent from their files. */
 class FileRegionsTest {
-  private static final long SEED = Long.getLong("tidemark.regions.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.regions.seed");
   private static final String ID = "log";
 
   private final Random random = new Random(SEED);

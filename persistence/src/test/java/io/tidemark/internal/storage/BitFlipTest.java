@@ -20,6 +20,7 @@ import io.tidemark.internal.storage.log.SegmentLogRegistry;
 import io.tidemark.internal.storage.segment.SegmentSizes;
 import io.tidemark.internal.storage.segment.WriteBufferPool;
 import io.tidemark.internal.storage.snapshot.SnapshotFiles;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -42,7 +43,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("long")
 class BitFlipTest {
-  private static final long SEED = Long.getLong("tidemark.bit-flip.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.bit-flip.seed");
 
   /** The log that acknowledges before it flushes. */
   private static final String OS = "o";

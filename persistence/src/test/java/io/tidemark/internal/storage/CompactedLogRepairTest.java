@@ -22,6 +22,7 @@ import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.storage.files.SimulatedDisk;
 import io.tidemark.internal.storage.log.SegmentLogFixture;
 import io.tidemark.internal.storage.repair.RepairableReplica;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -46,7 +47,7 @@ class CompactedLogRepairTest {
   private static final int BATCHES = 120;
   private static final int RECORDS = 3;
 
-  private final long seed = Long.getLong("tidemark.seed", System.nanoTime());
+  private final long seed = Seeds.fromProperty("tidemark.seed");
   private final Random random = new Random(seed);
   private final List<RecordBatch> batches = new ArrayList<>();
 

@@ -13,6 +13,7 @@ import io.tidemark.internal.storage.metrics.StorageCounters;
 import io.tidemark.internal.storage.segment.SegmentSizes;
 import io.tidemark.internal.storage.snapshot.SnapshotFiles;
 import io.tidemark.jvm.JavaCommand;
+import io.tidemark.jvm.Seeds;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -35,7 +36,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class CrashTest {
   private static final int ROUNDS = Integer.getInteger("tidemark.crash.rounds", 10);
-  private static final long SEED = Long.getLong("tidemark.crash.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.crash.seed");
 
   /** What is known of a writer's log. */
   private static final class Known {

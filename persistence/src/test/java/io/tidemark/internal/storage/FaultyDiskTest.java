@@ -8,6 +8,7 @@ import io.tidemark.internal.storage.files.QuietLogs;
 import io.tidemark.internal.storage.files.SimulatedDisk;
 import io.tidemark.internal.storage.files.SimulatedDisk.Op;
 import io.tidemark.internal.storage.log.DamagedLogException;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.util.EnumSet;
 import java.util.Random;
@@ -24,7 +25,7 @@ import org.junit.jupiter.api.Test;
  */
 class FaultyDiskTest {
   private static final int ROUNDS = Integer.getInteger("tidemark.faulty-disk.rounds", 25);
-  private static final long SEED = Long.getLong("tidemark.faulty-disk.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.faulty-disk.seed");
 
   private interface DiskFault {
     void begin(SimulatedDisk disk, Random random);

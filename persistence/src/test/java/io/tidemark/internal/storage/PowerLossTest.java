@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.storage.files.QuietLogs;
 import io.tidemark.internal.storage.files.SimulatedDisk;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.util.Random;
 import java.util.function.IntUnaryOperator;
@@ -21,7 +22,7 @@ class PowerLossTest {
   private static final int ROUNDS = Integer.getInteger("tidemark.power-loss.rounds", 100);
   private static final int LOSSES = Integer.getInteger("tidemark.power-loss.losses", 8);
   private static final int CHANGES = 60;
-  private static final long SEED = Long.getLong("tidemark.power-loss.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.power-loss.seed");
 
   @BeforeAll
   static void muteLogging() {

@@ -15,6 +15,7 @@ import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.metrics.LatencyHistogram;
 import io.tidemark.internal.storage.metrics.StorageCounters;
 import io.tidemark.internal.storage.segment.EntryFormat;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.storage.StorageStatistics;
 import io.tidemark.storage.TidemarkStorage;
 import java.nio.file.Path;
@@ -81,7 +82,7 @@ class StorageCountersTest {
 
   @Test
   void a_latency_percentile_exceeds_the_exact_value_by_at_most_an_eighth() {
-    long seed = System.nanoTime();
+    long seed = Seeds.ofThisRun();
     System.out.println("StorageCountersTest seed " + seed);
     Random random = new Random(seed);
     StorageCounters counters = new StorageCounters(StorageMetrics.NONE);

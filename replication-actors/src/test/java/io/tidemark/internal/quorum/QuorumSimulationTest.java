@@ -6,8 +6,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.internal.quorum.QuorumSimulation.Node;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumSettings;
+import io.tidemark.jvm.Seeds;
 import java.util.Random;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -16,8 +16,7 @@ class QuorumSimulationTest {
   private static final int RUNS = Integer.getInteger("tidemark.quorum.runs", 150);
 
   /** Printed, so that a run can be repeated. */
-  private static final long FIRST =
-      Long.getLong("tidemark.quorum.seed", ThreadLocalRandom.current().nextLong(1L << 40));
+  private static final long FIRST = Seeds.fromProperty("tidemark.quorum.seed");
 
   /** Shows states between two batches that a larger answer would skip. */
   private static final QuorumSettings ONE_BATCH_A_FETCH =

@@ -12,6 +12,7 @@ import io.tidemark.internal.storage.check.ReadOnlyStorage;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.jvm.JavaCommand;
 import io.tidemark.jvm.ProjectTree;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -99,7 +100,7 @@ class DecodersTest {
   @Test
   @Tag("long")
   void corrupted_or_truncated_samples_are_decoded_or_rejected_without_an_unexpected_exception() {
-    Random random = new Random();
+    Random random = new Random(Seeds.ofThisRun());
     byte[] extremes = {0, 1, 0x7f, -0x80, -1};
     for (byte[] sample : SAMPLES) {
       assertHandled(sample);

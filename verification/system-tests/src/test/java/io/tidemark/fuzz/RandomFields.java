@@ -6,6 +6,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.jvm.Seeds;
 import java.util.List;
 import java.util.Random;
 import java.util.UUID;
@@ -68,7 +69,7 @@ final class RandomFields implements FieldValues {
   }
 
   static long seed() {
-    long seed = Long.getLong("tidemark.fuzz.seed", System.nanoTime());
+    long seed = Seeds.fromProperty("tidemark.fuzz.seed");
     System.out.println("-Dtidemark.fuzz.seed=" + seed);
     return seed;
   }

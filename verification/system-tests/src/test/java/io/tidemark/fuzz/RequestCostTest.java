@@ -22,6 +22,7 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.TransactionRequest;
 import io.tidemark.internal.security.RequestStatistics;
 import io.tidemark.internal.wire.BrokerMessage;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.management.TidemarkManagement;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.DataInputStream;
@@ -63,7 +64,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("long")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class RequestCostTest {
-  private static final long SEED = Long.getLong("tidemark.fuzz.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.fuzz.seed");
 
   /** Of the combinations of request, list and mutation, for each port and kind of user. */
   private static final int CASES = Integer.getInteger("tidemark.fuzz.cases", 25);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.codec.ValueCodec;
 import io.tidemark.machines.internal.codec.schema.ContainerTypes;
@@ -38,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 @Tag("long")
 class ValueCostTest {
-  private static final long SEED = Long.getLong("tidemark.fuzz.seed", new Random().nextLong());
+  private static final long SEED = Seeds.fromProperty("tidemark.fuzz.seed");
   private static final int ELEMENTS = 30_000;
 
   record Seat(int row, int number) {}

@@ -12,6 +12,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.ForkedJava;
 import io.tidemark.serialization.Serializer;
@@ -33,11 +34,10 @@ import org.junit.jupiter.api.Test;
  * application get SIGKILL.
  */
 @Tag("long")
-@Tag("share-groups-and-transactions")
+@Tag("groups-and-transactions")
 class TransactionKillTest {
   private static final int KILLS = Integer.getInteger("tidemark.transaction-kill.kills", 4);
-  private static final long SEED =
-      Long.getLong("tidemark.transaction-kill.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.transaction-kill.seed");
   private static final String ID = "copier";
 
   private final Queue<Long> squares = new ConcurrentLinkedQueue<>();

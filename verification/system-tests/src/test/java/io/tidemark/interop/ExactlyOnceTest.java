@@ -9,6 +9,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.processes.ForkedCluster;
 import io.tidemark.processes.Polling;
 import io.tidemark.serialization.Serializer;
@@ -29,10 +30,10 @@ import org.junit.jupiter.api.Test;
  * killed.
  */
 @Tag("long")
-@Tag("share-kafka-streams")
+@Tag("kafka-streams")
 class ExactlyOnceTest {
   private static final int KILLS = Integer.getInteger("tidemark.exactly-once.kills", 2);
-  private static final long SEED = Long.getLong("tidemark.exactly-once.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.exactly-once.seed");
 
   /** Enough to keep the copier busy. */
   private static final List<String> INPUT = Numbers.from(1, 10_000 * KILLS);

@@ -3,6 +3,7 @@ package io.tidemark.cluster.internal.sharding;
 import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidemark.jvm.Seeds;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -147,7 +148,7 @@ class ShardPlacementTest {
 
   @Test
   void a_rolling_restart_moves_a_shard_at_most_twice_and_leaves_it_where_it_was() {
-    long seed = Long.getLong("tidemark.placement.seed", System.nanoTime());
+    long seed = Seeds.fromProperty("tidemark.placement.seed");
     System.out.println("tidemark.placement.seed=" + seed);
     Random random = new Random(seed);
 

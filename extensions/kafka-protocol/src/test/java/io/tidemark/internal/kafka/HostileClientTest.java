@@ -4,6 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -143,7 +144,7 @@ class HostileClientTest {
 
   @Test
   void the_port_survives_random_requests() throws IOException {
-    long seed = System.nanoTime();
+    long seed = Seeds.ofThisRun();
     Random random = new Random(seed);
     for (int i = 0; i < 200; i++) {
       byte[] bytes = new byte[8 + random.nextInt(200)];

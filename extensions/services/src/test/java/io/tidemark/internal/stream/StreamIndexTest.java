@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
+import io.tidemark.jvm.Seeds;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -21,7 +22,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 class StreamIndexTest {
-  private static final long SEED = Long.getLong("tidemark.index.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.index.seed");
 
   private final Random random = new Random(SEED);
   private final StreamIndex index = new StreamIndex(new UUID(SEED, 1));

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.record.PayloadGenerator.Payload;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
@@ -24,7 +25,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * to search for longer, multiply the rounds with {@code tidemark.payloads.factor}.
  */
 @Tag("long")
-@Tag("share-compressed-payloads")
+@Tag("compressed-payloads")
 class PayloadFuzzTest {
   /** Allows for the largest content that validation permits, and for an array that doubles. */
   private static final long MAX_ALLOCATED_BYTES = 56 << 20;
@@ -36,7 +37,7 @@ class PayloadFuzzTest {
   @CsvSource({"GZIP, 1000", "SNAPPY, 3000", "LZ4, 3000", "ZSTD, 12000"})
   void every_reader_gets_the_same_records_from_each_payload_that_a_leader_accepts(
       Compression codec, int usualRounds, @TempDir Path folder) throws IOException {
-    long seed = Long.getLong("tidemark.payloads.seed", new SplittableRandom().nextLong());
+    long seed = Seeds.fromProperty("tidemark.payloads.seed");
     double factor = Double.parseDouble(System.getProperty("tidemark.payloads.factor", "1"));
     int rounds = (int) (usualRounds * factor);
     System.out.println(codec + " with -Dtidemark.payloads.seed=" + seed);

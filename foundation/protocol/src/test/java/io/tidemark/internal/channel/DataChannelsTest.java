@@ -24,6 +24,7 @@ import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
 import io.tidemark.internal.wire.ReplicaMessage.Reply;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
@@ -36,7 +37,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
@@ -154,7 +154,7 @@ class DataChannelsTest {
   void requests_and_responses_of_any_size_arrive_intact_and_in_order_per_sender() {
     DataChannels channels = DataChannels.get(requesting.system());
     awaitResponse(channels, responding);
-    long seed = ThreadLocalRandom.current().nextLong();
+    long seed = Seeds.ofThisRun();
     Map<Integer, TestProbe<Reply>> probes = new HashMap<>();
     IntStream.range(0, 4).forEach(sender -> probes.put(sender, requesting.createTestProbe()));
 

@@ -17,6 +17,7 @@ import io.tidemark.internal.storage.log.SegmentLog.UnflushedWrite;
 import io.tidemark.internal.storage.log.SegmentLogFixture;
 import io.tidemark.internal.storage.snapshot.SnapshotFiles;
 import io.tidemark.internal.storage.snapshot.StoredSnapshot;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -124,7 +125,7 @@ class ReadOnlyStorageTest {
   @Test
   @Tag("long")
   void the_offline_check_reports_the_same_damage_as_a_real_read() throws IOException {
-    long seed = System.nanoTime();
+    long seed = Seeds.ofThisRun();
     System.out.println("ReadOnlyStorageTest seed " + seed);
     Random random = new Random(seed);
     int damaged = 0;

@@ -18,6 +18,7 @@ import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.storage.segment.IndexFile;
 import io.tidemark.internal.storage.segment.SegmentFiles;
 import io.tidemark.internal.storage.segment.SegmentSizes;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
@@ -40,7 +41,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * files.
  */
 class IndexedBlockTest {
-  private static final long SEED = Long.getLong("tidemark.index.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.index.seed");
   private static final String ID = "log";
 
   private final Random random = new Random(SEED);

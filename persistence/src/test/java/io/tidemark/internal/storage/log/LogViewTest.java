@@ -3,6 +3,7 @@ package io.tidemark.internal.storage.log;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -20,7 +21,7 @@ class LogViewTest {
 
   @Test
   void reading_is_safe_while_the_log_is_written_rolled_and_deleted() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seeds.ofThisRun();
     System.out.println("LogViewTest seed " + seed);
     SegmentLogFixture fixture = new SegmentLogFixture(directory);
     AtomicLong acknowledged = new AtomicLong();

@@ -20,6 +20,7 @@ import io.tidemark.internal.storage.files.SimulatedDisk;
 import io.tidemark.internal.storage.log.DamagedLogException;
 import io.tidemark.internal.storage.log.LogCheckpoint;
 import io.tidemark.internal.storage.segment.DamagedSegment;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -40,7 +41,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 class LogRepairAttemptTest {
   private static final RepairProgress FINISHED = new RepairProgress.Finished();
 
-  private final long seed = Long.getLong("tidemark.seed", System.nanoTime());
+  private final long seed = Seeds.fromProperty("tidemark.seed");
   private final Random random = new Random(seed);
   private final List<RecordBatch> batches = new ArrayList<>();
 

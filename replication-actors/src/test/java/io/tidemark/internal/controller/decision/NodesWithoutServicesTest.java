@@ -14,6 +14,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternalTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.jvm.Seeds;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -178,7 +179,7 @@ class NodesWithoutServicesTest {
 
   @Test
   void in_random_deployments_no_node_without_the_services_leads_and_all_partitions_recover() {
-    long seed = Long.getLong("tidemark.seed", System.nanoTime());
+    long seed = Seeds.fromProperty("tidemark.seed");
     System.out.println("NodesWithoutServicesTest: -Dtidemark.seed=" + seed);
     Random random = new Random(seed);
     startNodes(5, /* withServices= */ Set.of(1, 2));

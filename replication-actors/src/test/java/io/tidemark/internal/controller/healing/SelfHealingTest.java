@@ -25,6 +25,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ReportDisk;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.jvm.Seeds;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -105,7 +106,7 @@ class SelfHealingTest {
 
   @Test
   void after_nodes_are_added_replica_and_preferred_leader_counts_differ_by_at_most_one() {
-    long seed = Long.getLong("tidemark.healing.seed", System.nanoTime());
+    long seed = Seeds.fromProperty("tidemark.healing.seed");
     Random random = new Random(seed);
     for (int topic = 1 + random.nextInt(6); topic > 0; topic--) {
       create("t" + topic, 1 + random.nextInt(40), 3);

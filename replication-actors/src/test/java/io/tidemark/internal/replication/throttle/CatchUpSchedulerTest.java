@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.jvm.Seeds;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -119,7 +120,7 @@ class CatchUpSchedulerTest {
   @Test
   @Tag("long")
   void every_replica_eventually_finishes_catching_up_under_random_load() {
-    long seed = Long.getLong("tidemark.turns.seed", System.nanoTime());
+    long seed = Seeds.fromProperty("tidemark.turns.seed");
     Random random = new Random(seed);
     int most = 1 + random.nextInt(8);
     turns = new CatchUpScheduler(most);

@@ -76,6 +76,12 @@ public final class DamageRepairCommand implements Callable<Integer> {
       description = "Records a second, to all partitions together (default: ${DEFAULT-VALUE}).")
   private int rate = 1_000;
 
+  @Option(
+      names = "--seed",
+      paramLabel = "N",
+      description = "Seed for the choice of nodes, files and bits (default: a new one).")
+  private long seed = new Random().nextInt(Integer.MAX_VALUE);
+
   private final Random random = new Random();
 
   @Override
@@ -89,6 +95,8 @@ public final class DamageRepairCommand implements Callable<Integer> {
     parameters.put("seconds", seconds);
     parameters.put("every", intervalSeconds);
     parameters.put("rate", rate);
+    parameters.put("seed", seed);
+    random.setSeed(seed);
     load.addTo(parameters);
     cluster.addTo(parameters);
     List<String> settings = List.of("-Dtidemark.storage.scrub-interval=4s");

@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 
+import io.tidemark.jvm.Seeds;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Random;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class FaultScheduleTest {
   private static final List<FaultKind> ALL = List.of(FaultKind.values());
 
-  private final long seed = new Random().nextLong();
+  private final long seed = Seeds.ofThisRun();
 
   @Test
   void the_fault_schedule_is_determined_by_the_seed() {

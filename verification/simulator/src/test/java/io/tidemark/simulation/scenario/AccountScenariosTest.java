@@ -5,6 +5,7 @@ import static io.tidemark.simulation.engine.ClusterInvariant.SCENARIO_MAKES_PROG
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.simulation.BackupChecker;
 import io.tidemark.simulation.RestoredCluster;
 import io.tidemark.simulation.SimulatedNode;
@@ -76,7 +77,7 @@ class AccountScenariosTest {
   @Test
   @Tag("long")
   void backups_taken_under_load_restore_the_balances_the_lists_and_the_pending_timers() {
-    long seed = Long.getLong("tidemark.backups.seed", System.nanoTime());
+    long seed = Seeds.fromProperty("tidemark.backups.seed");
     System.out.println("tidemark.backups.seed=" + seed);
     start(seed);
 

@@ -13,6 +13,7 @@ import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.simulation.ClientSessionTimer;
 import io.tidemark.simulation.MachineChecker;
@@ -42,7 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class RoundTripCountTest {
   private static final int OUTSIDE = 0;
 
-  private final long seed = Long.getLong("tidemark.rounds.seed", new Random().nextInt(1_000_000));
+  private final long seed = Long.getLong("tidemark.rounds.seed", Seeds.ofThisRun() % 1_000_000);
   private final Random random = new Random(seed);
   private final List<Long> latencies = new ArrayList<>();
   private Simulation sim;

@@ -3,6 +3,7 @@ package io.tidemark.simulation.spin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -62,7 +63,7 @@ final class ModelChecks {
   /** Replays random walks on the real cores, until the walks have covered every action. */
   void assertCoresMatchRandomWalks(int defaultWalks, Function<Random, ModelParameters> boundsOfWalk)
       throws IOException, InterruptedException {
-    long seed = Long.getLong("tidemark.model.seed", new Random().nextLong());
+    long seed = Seeds.fromProperty("tidemark.model.seed");
     int minWalks = Integer.getInteger("tidemark.model.walks", defaultWalks);
     System.out.println("Repeat these walks with -Dtidemark.model.seed=" + seed);
     Random random = new Random(seed);

@@ -28,6 +28,7 @@ import io.tidemark.internal.security.ConnectionLimits;
 import io.tidemark.internal.security.SecuritySettings;
 import io.tidemark.internal.tls.PemSslEngineProvider;
 import io.tidemark.internal.wire.ClientClusterCheck;
+import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetSocketAddress;
@@ -340,7 +341,7 @@ class AuthenticationTest {
 
   @Test
   void frames_arrive_intact_and_in_order_during_tls_key_updates() throws Exception {
-    long seed = System.nanoTime();
+    long seed = Seeds.ofThisRun();
     Random random = new Random(seed);
     greet(node, PortKind.DATA, node);
     List<ByteBuffer> sent = new ArrayList<>();

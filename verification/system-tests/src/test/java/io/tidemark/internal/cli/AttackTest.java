@@ -15,6 +15,7 @@ import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.Tidemark;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
@@ -40,7 +41,7 @@ class AttackTest {
 
   /** Makes fewer attacks, because the ciphers are slow without the C2 compiler. */
   @Test
-  @Tag("share-chaos")
+  @Tag("chaos-commands")
   void with_tls_a_hostile_client_cannot_crash_a_node_force_a_controller_election_or_read_a_record()
       throws Exception {
     attack("tls --moves 400 --hoarders 20");
@@ -97,12 +98,12 @@ class AttackTest {
     // The timeouts are long, so that other tests on the same machine cause no election.
     String arguments =
         """
-        chaos attack --security %s --warmup 2 --seconds 1 --partitions 3 --json
+        chaos attack --security %s --warmup 2 --seconds 1 --partitions 3 --json --seed %s
         --node-option=-XX:+UseSerialGC --node-option=-XX:TieredStopAtLevel=1
         --node-option=-Dtidemark.controller.fetch-timeout=10s
         --node-option=-Dtidemark.controller.session-timeout=10s
         """
-            .formatted(security);
+            .formatted(security, Seeds.ofThisRun());
 
     CommandLineProcess chaos = new CommandLineProcess(dir, List.of(arguments.split("\\s+")));
 

@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.processes.ForkedJava;
 import java.io.File;
 import java.io.IOException;
@@ -32,7 +33,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the last release to the unchanged sources.
  */
 @Tag("long")
-@Tag("share-upgrade")
+@Tag("feature-levels")
 class UpgradeTest {
   /** A record that only the newer build knows. */
   private static final MetadataRecord OF_LATEST_LEVEL =
@@ -88,6 +89,7 @@ class UpgradeTest {
                 "--upgrade-from=" + older,
                 "--loads=" + String.join(",", LOADS),
                 "--recovery=180",
+                "--seed=" + Seeds.ofThisRun(),
                 "--output=" + dir.resolve("output"),
                 "--json",
                 "--node-option=-Xms64m",

@@ -13,6 +13,7 @@ import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.jvm.Seeds;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -26,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class QueryFeedCoreTest {
-  private static final long SEED = Long.getLong("tidemark.feeds.seed", System.nanoTime());
+  private static final long SEED = Seeds.fromProperty("tidemark.feeds.seed");
   private static final int MAX_BYTES = 64 << 10;
 
   private final Random random = new Random(SEED);

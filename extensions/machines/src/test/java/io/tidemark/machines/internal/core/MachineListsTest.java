@@ -10,6 +10,7 @@ import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.internal.core.lists.ListPage;
@@ -65,7 +66,7 @@ class MachineListsTest {
   @Test
   void
       a_backfilled_list_matches_its_predicate_after_random_commands_compactions_and_release_changes() {
-    long seed = Long.getLong("tidemark.lists.seed", System.nanoTime());
+    long seed = Seeds.fromProperty("tidemark.lists.seed");
     System.out.println("tidemark.lists.seed=" + seed);
     Random random = new Random(seed);
     var releases =

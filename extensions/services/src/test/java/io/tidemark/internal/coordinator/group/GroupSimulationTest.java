@@ -2,11 +2,11 @@ package io.tidemark.internal.coordinator.group;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.tidemark.jvm.Seeds;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import java.util.concurrent.ThreadLocalRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -87,7 +87,7 @@ class GroupSimulationTest {
 
   @Test
   void groups_keep_their_invariants_with_random_seeds() {
-    long first = ThreadLocalRandom.current().nextLong(1L << 40);
+    long first = Seeds.ofThisRun();
     for (long seed = first; seed < first + RUNS; seed++) {
       run(seed, new TreeMap<>());
     }

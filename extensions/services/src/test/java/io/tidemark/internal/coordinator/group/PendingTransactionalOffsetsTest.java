@@ -7,6 +7,7 @@ import io.tidemark.internal.coordinator.group.record.GroupRecord.OffsetsPending;
 import io.tidemark.internal.coordinator.group.record.GroupRecord.Pending;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.jvm.Seeds;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -71,7 +72,7 @@ class PendingTransactionalOffsetsTest {
 
   @Test
   void the_offset_sent_last_wins_in_any_order_of_commits_aborts_and_failovers() {
-    long seed = Long.getLong("tidemark.seed", System.nanoTime());
+    long seed = Seeds.fromProperty("tidemark.seed");
     System.out.println("tidemark.seed=" + seed);
     Random random = new Random(seed);
     Map<Long, Map<Integer, Long>> open = new HashMap<>();

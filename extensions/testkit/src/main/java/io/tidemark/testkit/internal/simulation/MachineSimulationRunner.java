@@ -1,6 +1,6 @@
 package io.tidemark.testkit.internal.simulation;
 
-import java.util.concurrent.ThreadLocalRandom;
+import java.util.SplittableRandom;
 import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
@@ -88,9 +88,13 @@ public final class MachineSimulationRunner<S> {
 
   /**
    * Returns a random seed just after a multiple of 1,000, so that short runs come first. Their
-   * failures are easier to read.
+   * failures are easier to read. The environment variable {@code TIDEMARK_SEED} makes the choice
+   * repeatable.
    */
   private static long randomFirstSeed() {
-    return ThreadLocalRandom.current().nextLong(1L << 30) * 1_000 + 1;
+    String runSeed = System.getenv("TIDEMARK_SEED");
+    var random =
+        runSeed == null ? new SplittableRandom() : new SplittableRandom(runSeed.hashCode());
+    return random.nextLong(1L << 30) * 1_000 + 1;
   }
 }

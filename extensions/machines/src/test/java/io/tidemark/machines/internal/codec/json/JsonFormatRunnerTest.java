@@ -11,6 +11,7 @@ import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonValue;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.machines.internal.codec.schema.CodecException;
 import io.tidemark.machines.internal.codec.schema.JsonFormat;
 import io.tidemark.machines.internal.codec.schema.SchemaHistory;
@@ -43,7 +44,7 @@ class JsonFormatRunnerTest {
 
   @Test
   void a_reused_parser_accepts_and_rejects_the_same_input_as_a_new_parser() throws IOException {
-    long seed = Long.getLong("tidemark.values.seed", new Random().nextLong());
+    long seed = Seeds.fromProperty("tidemark.values.seed");
     System.out.println("JsonFormatRunnerTest: seed " + seed);
     Random random = new Random(seed);
     for (int i = 0; i < 3_000; i++) {
@@ -64,7 +65,7 @@ class JsonFormatRunnerTest {
   @Test
   void a_failed_serialization_does_not_corrupt_the_next_serialization() {
     assertThrows(
-        CodecException.class, () -> copyOf(new Order("a", List.of(), Map.of(), new Random())));
+        CodecException.class, () -> copyOf(new Order("a", List.of(), Map.of(), new Random(1))));
 
     assertEquals(7L, copyOf(7L));
   }

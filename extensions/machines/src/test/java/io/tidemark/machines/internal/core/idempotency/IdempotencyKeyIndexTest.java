@@ -3,6 +3,7 @@ package io.tidemark.machines.internal.core.idempotency;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.jvm.Seeds;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -22,7 +23,7 @@ class IdempotencyKeyIndexTest {
   void
       lookup_returns_all_retained_offsets_of_a_key_newest_first_despite_hash_collisions_and_large_gaps(
           int hashBits) {
-    long seed = Long.getLong("tidemark.index.seed", new Random().nextLong());
+    long seed = Seeds.fromProperty("tidemark.index.seed");
     System.out.println("-Dtidemark.index.seed=" + seed);
     Random random = new Random(seed);
     IdempotencyKeyIndex index = new IdempotencyKeyIndex(new UUID(seed, 1), hashBits);

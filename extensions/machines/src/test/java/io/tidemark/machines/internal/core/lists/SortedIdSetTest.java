@@ -8,6 +8,7 @@ import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.stream.CheckpointReader;
 import io.tidemark.internal.stream.CheckpointWriter;
+import io.tidemark.jvm.Seeds;
 import java.util.List;
 import java.util.Random;
 import java.util.TreeSet;
@@ -27,7 +28,7 @@ class SortedIdSetTest {
 
   @Test
   void random_operations_match_a_tree_set_and_removing_all_ids_frees_all_memory() {
-    long seed = Long.getLong("tidemark.lists.seed", System.nanoTime());
+    long seed = Seeds.fromProperty("tidemark.lists.seed");
     System.out.println("tidemark.lists.seed=" + seed);
     Random random = new Random(seed);
     TreeSet<String> model = new TreeSet<>();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.MachineOperation;
+import io.tidemark.jvm.Seeds;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineFailure;
 import io.tidemark.machines.internal.core.model.MachineLogic;
@@ -56,7 +57,7 @@ class TimerSchedulerTest {
 
   @Test
   void randomly_started_replaced_and_cancelled_timers_fire_once_in_order_and_never_early() {
-    long seed = Long.getLong("tidemark.timers.seed", System.nanoTime());
+    long seed = Seeds.fromProperty("tidemark.timers.seed");
     System.out.println("-Dtidemark.timers.seed=" + seed);
     Random random = new Random(seed);
     Map<String, Long> expected = new LinkedHashMap<>();

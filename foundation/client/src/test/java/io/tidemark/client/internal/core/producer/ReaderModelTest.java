@@ -16,6 +16,7 @@ import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.RecordBatches;
+import io.tidemark.jvm.Seeds;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +24,6 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.UUID;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.Test;
 
@@ -54,7 +54,7 @@ class ReaderModelTest {
 
   @Test
   void reads_match_the_log_with_random_seeds() {
-    run(ThreadLocalRandom.current().nextLong(1L << 40));
+    run(Seeds.ofThisRun());
   }
 
   private void run(long first) {
