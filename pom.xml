@@ -893,6 +893,16 @@
     <profile>
       <!-- mvn -Plint compile: Error Prone and NullAway. They make compiling four times slower. -->
       <id>lint</id>
+      <!-- .ci/lint-new reads these properties, too. -->
+      <properties>
+        <error-prone.version>2.54.0</error-prone.version>
+        <nullaway.version>0.14.4</nullaway.version>
+        <!-- Records carry byte arrays on purpose, and long messages are constants so that they stand apart from the logic.
+             The last three checks ask for further libraries. -->
+        <error-prone.checks>-Xep:MissingSummary:OFF -Xep:ReferenceEquality:OFF -Xep:OperatorPrecedence:ERROR -Xep:FutureReturnValueIgnored:OFF -Xep:ArrayRecordComponent:OFF -Xep:InlineFormatString:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:AnnotateFormatMethod:OFF -Xep:StringSplitter:OFF</error-prone.checks>
+        <!-- Picocli initializes the fields that have its annotations. -->
+        <nullaway.options>-Xep:NullAway:ERROR -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Mixin,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec</nullaway.options>
+      </properties>
       <build>
         <!-- Classes that a plain build has compiled would not be checked. -->
         <directory>${project.basedir}/target/lint</directory>
@@ -908,21 +918,19 @@
                     <arg>-Werror</arg>
                     <arg>-XDcompilePolicy=simple</arg>
                     <arg>--should-stop=ifError=FLOW</arg>
-                    <!-- Picocli initializes the fields that have its annotations. -->
-                    <!-- Records carry byte arrays on purpose, and long messages are constants so that they stand apart from the logic.
-                         A switch instead of an if-chain would fail on null. The last three checks ask for further libraries. -->
-                    <arg>-Xplugin:ErrorProne -XepOpt:NullAway:AnnotatedPackages=io.tidemark -XepOpt:NullAway:ExcludedFieldAnnotations=picocli.CommandLine.Mixin,picocli.CommandLine.Option,picocli.CommandLine.Parameters,picocli.CommandLine.Spec -Xep:NullAway:ERROR -Xep:MissingSummary:OFF -Xep:ReferenceEquality:OFF -Xep:OperatorPrecedence:ERROR -Xep:FutureReturnValueIgnored:OFF -Xep:ArrayRecordComponent:OFF -Xep:InlineFormatString:OFF -Xep:IfChainToSwitch:OFF -Xep:MixedMutabilityReturnType:OFF -Xep:AnnotateFormatMethod:OFF -Xep:StringSplitter:OFF</arg>
+                    <!-- .ci/lint-new looks for chains of ifs in new files. -->
+                    <arg>-Xplugin:ErrorProne ${error-prone.checks} -Xep:IfChainToSwitch:OFF ${nullaway.options} -XepOpt:NullAway:AnnotatedPackages=io.tidemark</arg>
                   </compilerArgs>
                   <annotationProcessorPaths>
                     <path>
                       <groupId>com.google.errorprone</groupId>
                       <artifactId>error_prone_core</artifactId>
-                      <version>2.54.0</version>
+                      <version>${error-prone.version}</version>
                     </path>
                     <path>
                       <groupId>com.uber.nullaway</groupId>
                       <artifactId>nullaway</artifactId>
-                      <version>0.14.4</version>
+                      <version>${nullaway.version}</version>
                     </path>
                   </annotationProcessorPaths>
                 </configuration>

@@ -15,34 +15,19 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  # Takes the checks from the script, so that the matrix cannot miss a new one.
-  # The checks on a real Kubernetes cluster are left out, because they need cgroup v1, which these runners lack.
-  checks:
-    runs-on: ubuntu-latest
-    timeout-minutes: 5
-    outputs:
-      names: ${{ steps.list.outputs.names }}
-    steps:
-      - uses: actions/checkout@v4
-        with:
-          persist-credentials: false
-      - id: list
-        run: |
-          names=$(.ci/run plan | cut -d' ' -f1 | grep -v '^kubernetes-' | jq -Rcn '[inputs]')
-          echo "names=$names" >>"$GITHUB_OUTPUT"
-
+  # The empty name stands for the four stages, which each change must pass. The suites run every week.
+  # The suite "kubernetes" is left out, because it needs cgroup v1, which these runners lack.
   test:
-    needs: checks
     runs-on: ubuntu-latest
     timeout-minutes: 90
     strategy:
       fail-fast: false
       matrix:
-        check: ${{ fromJSON(needs.checks.outputs.names) }}
+        suite: ${{ fromJSON(github.event_name == 'schedule' && '["core", "modules", "ecosystem", "release"]' || '[""]') }}
     steps:
       - uses: actions/checkout@v4
         with:
-          # .ci/api compares with the tag of the last release.
+          # Several checks compare with the released commit.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-java@v4
@@ -53,13 +38,13 @@ jobs:
       - uses: stCarolas/setup-maven@v5
         with:
           maven-version: 3.10.3
-      # .ci/run installs Node.js, sbt, Gradle and an S3 server with it.
+      # .ci/run installs Node.js, linters, sbt, Gradle and an S3 server with it.
       - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run ${{ matrix.check }}
+      - run: .ci/run ${{ matrix.suite }}
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-output ${{ matrix.check }}
+          name: test-output ${{ matrix.suite }}
           path: |
             **/target/surefire-reports
             **/target/multi-jvm

@@ -31,11 +31,12 @@ public final class PekkoEdition {
 
   /**
    * The names of directories that are left out. "pekko" has this generator and "editions" its test.
-   * The tests in "hosts" use the versions of Play and Jackson that fit Akka.
+   * The tests in "hosts" use the versions of Play and Jackson that fit Akka, and those in "ci"
+   * test the scripts in ".ci".
    */
   private static final Set<String> SKIPPED =
       Set.of(".ci", ".git", ".github", ".idea", ".settings", "target",
-          "pekko", "editions", "hosts");
+          "pekko", "editions", "hosts", "ci");
 
   /**
    * Files that are copied unchanged, because they describe Akka or contain data that Akka wrote.

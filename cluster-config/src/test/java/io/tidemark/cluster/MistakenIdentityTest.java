@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Two nodes have the broker ID 1, and the first one is the only voter. */
 @Tag("long")
-@Tag("share-disaster-recovery")
+@Tag("disaster-recovery")
 class MistakenIdentityTest {
   @TempDir private Path dir;
   private final List<Integer> ports = FreePorts.find(2);

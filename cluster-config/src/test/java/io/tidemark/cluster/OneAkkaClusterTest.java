@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 
 /** Node 1 is the only voter, so that a few nodes suffice for each situation. */
 @Tag("long")
-@Tag("share-disaster-recovery")
+@Tag("disaster-recovery")
 class OneAkkaClusterTest {
   @TempDir private Path dir;
   private final List<Integer> ports = FreePorts.find(2);

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * metadata.
  */
 @Tag("long")
-@Tag("share-partition-sharding")
+@Tag("partition-sharding")
 class PartitionCountChangeTest {
   private static final List<String> KEYS =
       IntStream.range(0, 20).mapToObj(number -> "customer-" + number).toList();

@@ -58,7 +58,7 @@ import scala.jdk.javaapi.FutureConverters;
 
 /** Runs sharded actors on three nodes, of which the nodes 2 and 3 have the role "worker". */
 @Tag("long")
-@Tag("share-partition-sharding")
+@Tag("partition-sharding")
 class PartitionShardingTest {
   private static final List<String> KEYS = List.of("anna", "ben", "chloé", "dan", "eve", "finn");
   private static final List<ActorSystem<Void>> NODES = new ArrayList<>();

@@ -39,7 +39,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * other member has an outdated DNS answer for the new node's name.
  */
 @Tag("long")
-@Tag("share-pods")
+@Tag("pods")
 class StaleDnsAnswerTest {
   private static final String NEW_NODE_NAME = "localhost";
 

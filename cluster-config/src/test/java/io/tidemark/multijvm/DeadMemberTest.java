@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 /** Situations in which the quorum works, but Akka's split brain resolver would stop nodes. */
 @Tag("long")
-@Tag("share-multi-jvm")
+@Tag("multi-jvm")
 class DeadMemberTest {
   @Test
   void a_node_that_restarts_beside_a_dead_one_writes_and_no_node_stops() throws IOException {

@@ -8,7 +8,7 @@ import org.junit.jupiter.api.Test;
 
 /** An operator's usual work, while Akka's membership cannot change. */
 @Tag("long")
-@Tag("share-multi-jvm")
+@Tag("multi-jvm")
 class OperationsBesideDeadMemberTest {
   private static final String PHASE_TIMEOUT = "timed out after";
 

@@ -4,7 +4,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 
 @Tag("long")
-@Tag("share-partition-sharding")
+@Tag("partition-sharding")
 class ShardsFollowLeadersTest extends MultiJvm {
   ShardsFollowLeadersTest() {
     super(ShardsFollowLeaders.class, 1);

@@ -32,6 +32,7 @@ import org.junit.jupiter.api.Test;
 
 /** Maven keeps the modules apart. These are the rules inside them; see also {@link SourcesTest}. */
 @Tag("long")
+@Tag("source-rules")
 class ArchitectureTest {
   private static final String ROOT = "io.tidemark.";
 

@@ -56,6 +56,7 @@ class DefaultLocaleTest {
 
   @Test
   @Tag("long")
+  @Tag("source-rules")
   void no_source_file_formats_a_number_in_the_default_locale() throws IOException {
     List<String> found = new ArrayList<>();
     List<Path> files = ProjectTree.allFiles(".java");

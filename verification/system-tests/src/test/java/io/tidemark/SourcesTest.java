@@ -31,6 +31,7 @@ import org.junit.jupiter.api.Test;
  * show the use of a constant, or an import for Javadoc.
  */
 @Tag("long")
+@Tag("source-rules")
 class SourcesTest {
   private static final Pattern PACKAGE = Pattern.compile("^package ([\\w.]+);", Pattern.MULTILINE);
   private static final Pattern QUALIFIED =

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Rolling deployments in a cluster of four processes, whose member 4 never gets Tidemark. */
 @Tag("long")
-@Tag("share-fast-failover")
+@Tag("fast-failover")
 class RollingFailoverTest {
   private static final String PLAIN = "";
   private static final String TIDEMARK =

@@ -55,7 +55,7 @@ import org.junit.jupiter.api.Test;
  * shutdown must not depend on it.
  */
 @Tag("long")
-@Tag("share-fast-failover")
+@Tag("fast-failover")
 class ShutdownOrderTest {
   /** On a busy host, the last work of the entities can take longer than Akka's usual timeouts. */
   private static final String SETTINGS =

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.io.TempDir;
  * no downing provider, so nothing but fast failover can remove the crashed member.
  */
 @Tag("long")
-@Tag("share-fast-failover")
+@Tag("fast-failover")
 class FailoverWithOnlyTheCoreTest {
   private static final EntityTypeKey<Increment> TYPE =
       EntityTypeKey.create(Increment.class, "counter");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Reports that need many frames, and tables that need many pages. Prints how long answers take. */
 @Tag("long")
-@Tag("share-dashboard")
+@Tag("dashboard")
 class LargeClusterTest {
   @RegisterExtension
   private static final TidemarkTestKit TIDEMARK =

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 @Tag("long")
-@Tag("share-state-machine-crashes")
+@Tag("state-machine-crashes")
 class FatalTimerTest {
   record Plan() implements Command<Long, Long> {}
 

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * The test asks Maven for the compiler and the libraries, so that no other build downloads them.
  */
 @Tag("long")
-@Tag("share-state-machines")
+@Tag("state-machines")
 class KotlinValuesTest {
   private static final Path SOURCES = Path.of("src/test/kotlin").toAbsolutePath();
   private static final String JAVA =

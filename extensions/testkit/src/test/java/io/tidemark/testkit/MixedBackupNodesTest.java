@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /** Rolling deployments add the backup module to a cluster, forget it on one node, and remove it. */
 @Tag("long")
-@Tag("share-restores")
+@Tag("restores")
 class MixedBackupNodesTest {
   private static final String DEPENDENCY = "dependency tidemark-backup";
   private static final Map<String, String> WITHOUT_MODULE = Map.of("tidemark.modules.backup", "");

@@ -35,7 +35,7 @@ import org.pcollections.TreePMap;
 
 /** The kit finds each bug, for the right reason, and passes the sound machines. */
 @Tag("long")
-@Tag("share-state-machines")
+@Tag("state-machines")
 class PlantedBugsTest {
   record Do(int n) implements Command<Object, Integer> {}
 

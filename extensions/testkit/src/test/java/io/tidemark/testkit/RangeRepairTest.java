@@ -40,7 +40,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** {@code -Dtidemark.repair.mib=1024} runs the long form, with segments of the default size. */
 @Tag("long")
-@Tag("share-disk-faults")
+@Tag("disk-faults")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 class RangeRepairTest {
   private static final int MIB = Integer.getInteger("tidemark.repair.mib", 16);

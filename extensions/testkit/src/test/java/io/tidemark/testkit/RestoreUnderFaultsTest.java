@@ -62,7 +62,7 @@ import org.junit.jupiter.api.io.TempDir;
  * the 20 moments are restored as whole clusters; all are restored as copies of a topic.
  */
 @Tag("long")
-@Tag("share-restores")
+@Tag("restores")
 class RestoreUnderFaultsTest {
 
   private static final int MOMENTS = 20;

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Three JVMs go through releases 1, 2, 1, 2 and 3, while callers of all releases pay. */
 @Tag("long")
-@Tag("share-state-machines")
+@Tag("state-machines")
 class RollingReleasesTest {
   private static final int ACCOUNTS = 7;
   private static final AtomicInteger RELEASE = new AtomicInteger(1);

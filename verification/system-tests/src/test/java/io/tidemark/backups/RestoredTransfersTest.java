@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Three node processes are backed up under load and SIGKILL. Each moment fills a new cluster. */
 @Tag("long")
-@Tag("share-restores")
+@Tag("restores")
 class RestoredTransfersTest {
   private static final int MOMENTS = Integer.getInteger("tidemark.transfers.moments", 2);
   private static final int KILLS = Integer.getInteger("tidemark.transfers.kills", 1);

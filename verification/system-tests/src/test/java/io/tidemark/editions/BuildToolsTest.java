@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
  * checks that these tools keep an application's own versions when it adds Tidemark.
  */
 @Tag("long")
-@Tag("share-build-tools")
+@Tag("build-tools")
 class BuildToolsTest {
   private static final String INSTALL_GUIDE = "docs/how-to/install.md";
   private static final String WRITE_CLASS_PATH =

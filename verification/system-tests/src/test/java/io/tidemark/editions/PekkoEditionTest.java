@@ -17,6 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tidemark for Apache Pekko is made from these sources by a program. */
 @Tag("long")
+@Tag("source-rules")
 class PekkoEditionTest {
   private static final Path ROOT = ProjectTree.ROOT;
 

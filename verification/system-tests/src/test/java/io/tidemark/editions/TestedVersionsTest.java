@@ -27,7 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * that version can get.
  */
 @Tag("long")
-@Tag("share-tested-versions")
+@Tag("tested-versions")
 class TestedVersionsTest {
   private static final String VERSIONS = "io.tidemark.editions.TestedVersion#all";
 

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Buildpacks give a JVM only 10 MB of direct memory. */
 @Tag("long")
-@Tag("share-hosts")
+@Tag("hosts")
 class SmallDirectMemoryTest {
   private static final int RECORDS = 100;
   private static final String DONE = "All records were read. Direct memory in KiB: ";

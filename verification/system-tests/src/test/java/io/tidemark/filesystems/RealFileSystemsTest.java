@@ -90,7 +90,7 @@ class RealFileSystemsTest {
   }
 
   @Test
-  @Tag("share-file-systems")
+  @Tag("file-systems")
   void a_single_node_survives_power_losses_under_load_during_its_start_and_after_a_graceful_stop()
       throws IOException {
     for (LoopDisk.Type type : List.of(EXT4_WRITEBACK, XFS, BTRFS)) {
@@ -109,21 +109,21 @@ class RealFileSystemsTest {
   }
 
   @Test
-  @Tag("share-file-systems")
+  @Tag("file-systems")
   void xfs_and_btrfs_also_lose_acknowledged_writes_if_flushing_is_disabled() throws IOException {
     assertUnflushedWritesAreLost(XFS);
     assertUnflushedWritesAreLost(BTRFS);
   }
 
   @Test
-  @Tag("share-file-systems")
+  @Tag("file-systems")
   void a_cluster_continues_after_failed_flushes_on_all_nodes_and_loses_nothing()
       throws IOException {
     assertWritesContinueAfterFailedFlushes(EXT4, EXT4_WRITEBACK, EXT4);
   }
 
   @Test
-  @Tag("share-file-systems")
+  @Tag("file-systems")
   void acknowledged_writes_survive_a_power_loss_directly_after_failed_flushes() throws IOException {
     for (LoopDisk.Type type : List.of(EXT4, XFS, BTRFS)) {
       try (var cluster = new LoopDiskCluster(FLUSHED, type)) {

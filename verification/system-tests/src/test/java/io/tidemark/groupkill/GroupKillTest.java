@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
  * the end everything that the members have reported is checked.
  */
 @Tag("long")
-@Tag("share-groups-and-transactions")
+@Tag("groups-and-transactions")
 class GroupKillTest {
   static final List<String> NODE_OPTIONS = List.of("-Xmx256m");
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * steps.
  */
 @Tag("long")
-@Tag("share-hosts")
+@Tag("hosts")
 class HostsTest {
   @TempDir private Path directory;
 

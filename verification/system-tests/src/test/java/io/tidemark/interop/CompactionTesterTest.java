@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Test;
  * test suspends it between these steps, so that no step depends on the machine's speed.
  */
 @Tag("long")
-@Tag("share-kafka-tools")
+@Tag("kafka-tools")
 class CompactionTesterTest {
   private static final int RECORDS = 100_000;
   private static final int KEYS = 5_000;

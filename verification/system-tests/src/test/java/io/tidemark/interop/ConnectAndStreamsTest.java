@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /** Two Connect workers copy a file through a topic, and Streams counts its words. */
 @Tag("long")
-@Tag("share-kafka-streams")
+@Tag("kafka-streams")
 class ConnectAndStreamsTest {
 
   /** Both have the same hash code, and so the same coordinator. */

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("long")
-@Tag("share-kafka-tools")
+@Tag("kafka-tools")
 class LeaderKillTest {
   private static final int PARTITIONS = 3;
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.TestMethodOrder;
 
 /** Runs the commands of {@code tools.txt} against Kafka and Tidemark, and compares their output. */
 @Tag("long")
-@Tag("share-kafka-tools")
+@Tag("kafka-tools")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class ToolsTest {
   private static final Pattern STEP = Pattern.compile("(\\S+) (.*?)(?: < (\\S+))? (=>|~>) (.*)");

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
  * announced. When it is told to stop the shard, it drops that buffer to avoid reordering.
  */
 @Tag("long")
-@Tag("share-pods")
+@Tag("pods")
 class PlainAkkaHandoverTest {
   private static final EntityTypeKey<Integer> TYPE = EntityTypeKey.create(Integer.class, "Counter");
   private static final int ENTITIES = 20;

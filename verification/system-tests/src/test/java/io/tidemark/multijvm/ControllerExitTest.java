@@ -3,7 +3,7 @@ package io.tidemark.multijvm;
 import org.junit.jupiter.api.Tag;
 
 @Tag("long")
-@Tag("share-multi-jvm")
+@Tag("multi-jvm")
 class ControllerExitTest extends MultiJvmWithClassArchive {
   ControllerExitTest() {
     super(ControllerExit.class, 1);

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Tag;
  * in production when a firewall blocks the data port.
  */
 @Tag("long")
-@Tag("share-multi-jvm")
+@Tag("multi-jvm")
 class CutOffLeaderOverArteryTest extends MultiJvmWithClassArchive {
   CutOffLeaderOverArteryTest() {
     super(CutOffLeader.class, 0);

@@ -3,7 +3,7 @@ package io.tidemark.multijvm;
 import org.junit.jupiter.api.Tag;
 
 @Tag("long")
-@Tag("share-multi-jvm")
+@Tag("multi-jvm")
 class WipedDiskTest extends MultiJvmWithClassArchive {
   WipedDiskTest() {
     super(WipedDisk.class, 2);

@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * ISR.
  */
 @Tag("long")
-@Tag("share-disk-faults")
+@Tag("disk-faults")
 class SickDiskTest {
   private static final String MEASURE = "tidemark.sick-disk.measure";
   private static final int PARTITIONS = 3;

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Clients outside of a cluster keep running while it loses their last writes. */
 @Tag("long")
-@Tag("share-disaster-recovery")
+@Tag("disaster-recovery")
 class LostWritesTest {
   private static final List<Integer> IDS = List.of(3, 2, 1);
 

@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
 
 /** Staging begins with copies of production's directories, on the same network and store. */
 @Tag("long")
-@Tag("share-disaster-recovery")
+@Tag("disaster-recovery")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class SecondClusterTest {
   private static final String PORT = "akka.remote.artery.canonical.port";

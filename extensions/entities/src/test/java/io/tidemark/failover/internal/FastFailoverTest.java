@@ -115,7 +115,7 @@ class FastFailoverTest {
   }
 
   @Test
-  @Tag("share-disaster-recovery")
+  @Tag("disaster-recovery")
   void no_entity_runs_twice_when_two_voters_restart_while_the_third_is_isolated() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.threeNodes()

@@ -8,6 +8,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 @Tag("long")
+@Tag("source-rules")
 class KafkaArchitectureTest {
   /** The module must reach the broker only through {@code BrokerApi}. */
   @Test

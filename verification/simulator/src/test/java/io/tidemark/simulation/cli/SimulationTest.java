@@ -46,7 +46,7 @@ class SimulationTest {
   }
 
   @Test
-  @Tag("share-simulation")
+  @Tag("simulation")
   void
       the_mixed_profile_violates_no_invariant_and_covers_restores_recoveries_and_permanent_faults() {
     assertNoViolationAndCovers(
@@ -64,7 +64,7 @@ class SimulationTest {
   }
 
   @Test
-  @Tag("share-simulation")
+  @Tag("simulation")
   void the_lists_profile_violates_no_invariant_and_covers_failed_timers_discards_and_deletions() {
     assertNoViolationAndCovers(
         SimulationProfile.LISTS, ExpectedCoverage.of(SimulationProfile.LISTS));

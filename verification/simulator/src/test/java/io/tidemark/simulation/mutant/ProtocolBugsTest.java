@@ -82,7 +82,7 @@ class ProtocolBugsTest {
 
   @TestFactory
   @Tag("long")
-  @Tag("share-planted-bugs")
+  @Tag("planted-bugs")
   Stream<DynamicTest> each_bug_that_names_a_test_makes_that_test_fail() throws IOException {
     List<SourceMutant> chosen = detectedBy(NamedTest.class);
     MutatedClasses classes = classes();
@@ -92,7 +92,7 @@ class ProtocolBugsTest {
 
   @TestFactory
   @Tag("long")
-  @Tag("share-planted-bugs")
+  @Tag("planted-bugs")
   Stream<DynamicTest> each_bug_that_names_a_profile_violates_its_invariant_in_a_random_run()
       throws IOException {
     List<SourceMutant> chosen = detectedBy(RandomRuns.class);
@@ -103,7 +103,7 @@ class ProtocolBugsTest {
 
   @Test
   @Tag("long")
-  @Tag("share-planted-bugs")
+  @Tag("planted-bugs")
   void a_failed_run_exits_with_1_and_prints_commands_that_replay_and_shrink_it() throws Exception {
     SourceMutant mutant = all.get(0);
     assumeTrue(mutants.contains(mutant), "the first entry, which this test needs, is not selected");

@@ -14,7 +14,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * none of the product's code, so CI need not repeat them after each change to the core.
  */
 @Tag("long")
-@Tag("share-deep-model")
+@Tag("deep-model")
 class DeepQuorumModelTest {
   static List<QuorumBounds> searches() {
     return List.of(

@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** Checks {@code partition.pml}, the model of commits, truncation, the ISR and elections. */
 @Tag("long")
-@Tag("share-model")
+@Tag("models")
 class PartitionModelTest {
   @TempDir Path directory;
   private ModelChecks checks;

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Checks {@code push.pml}, the model of pushed records and of late, lost and reordered messages.
  */
 @Tag("long")
-@Tag("share-model")
+@Tag("models")
 class PushModelTest {
   @TempDir Path directory;
   private ModelChecks checks;

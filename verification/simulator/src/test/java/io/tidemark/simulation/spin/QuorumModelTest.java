@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * DeepQuorumModelTest} has the searches that take longer.
  */
 @Tag("long")
-@Tag("share-model")
+@Tag("models")
 class QuorumModelTest {
   @TempDir Path directory;
   private ModelChecks checks;

@@ -39,7 +39,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-state-machine-crashes")
+  @Tag("state-machine-crashes")
   void
       the_state_machine_benchmark_survives_a_node_kill_and_reports_only_the_injected_non_linearizable_read()
           throws Exception {
@@ -60,7 +60,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-demo-and-benchmarks")
+  @Tag("demo-and-benchmarks")
   void the_read_benchmark_reads_the_backlog_and_loses_no_record() throws Exception {
     CommandLineProcess bench = start("read --backlog 4 --partitions 3 --seconds 1 --warmup 0");
 
@@ -72,7 +72,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-demo-and-benchmarks")
+  @Tag("demo-and-benchmarks")
   void the_compaction_benchmark_ends_with_the_same_values_on_all_replicas() throws Exception {
     CommandLineProcess bench =
         start("compaction --keys 100 --rate 500 --seconds 1 --warmup 0 --passes 1");
@@ -85,7 +85,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-chaos")
+  @Tag("chaos-commands")
   void the_chaos_command_reports_each_injected_violation_and_writes_a_chart() throws Exception {
     Path output = dir.resolve("chaos");
     // G1 is the default collector, except on a host with a single core.
@@ -134,7 +134,7 @@ class BenchTest {
   }
 
   @Test
-  @Tag("share-chaos")
+  @Tag("chaos-commands")
   void the_scale_benchmark_writes_to_all_150_partitions_across_a_node_kill_and_restart()
       throws Exception {
     // A long session, because a busy machine may stop a healthy node for seconds.

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** The page of an application in a browser. Leaves its screenshots in {@code target}. */
 @Tag("long")
-@Tag("share-dashboard")
+@Tag("dashboard")
 class DashboardBrowserTest {
   private static final String PORT = "akka.management.http.port";
   private static final String PASSWORD = "0123456789abcdef";

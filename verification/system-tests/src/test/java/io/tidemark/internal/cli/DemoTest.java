@@ -24,7 +24,7 @@ class DemoTest {
   @TempDir private Path dir;
 
   @Test
-  @Tag("share-demo-and-benchmarks")
+  @Tag("demo-and-benchmarks")
   void binary_empty_and_large_lines_are_replicated_unchanged_and_an_oversized_line_is_rejected()
       throws Exception {
     Path input = Files.write(dir.resolve("input"), nastyLines());
@@ -68,7 +68,7 @@ class DemoTest {
   }
 
   @Test
-  @Tag("share-demo-and-benchmarks")
+  @Tag("demo-and-benchmarks")
   void diverged_replicas_truncate_to_the_new_leaders_log_as_documented() throws Exception {
     CommandLineProcess demo = new CommandLineProcess(dir, List.of("demo", "--diverge", "--json"));
 

@@ -64,8 +64,8 @@ class DocumentedCommandsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "`.ci/run only share-tested-versions`",
-        "`.ci/run links share-nothing`",
+        "`.ci/run only tested-versions`",
+        "`.ci/run links no-such-check`",
         "`distribution/pekko/verify all`",
         "`verification/benchmarks/journals/run queries`",
         "`verification/benchmarks/run cluster orders --no-such-option`",

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("long")
-@Tag("share-disaster-recovery")
+@Tag("disaster-recovery")
 class KillAllTest {
   private static final int LINES = 20_000;
 

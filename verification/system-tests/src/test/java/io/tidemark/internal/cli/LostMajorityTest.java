@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** Two of three nodes of the command line crash, and one of them returns. */
 @Tag("long")
-@Tag("share-disaster-recovery")
+@Tag("disaster-recovery")
 class LostMajorityTest {
   private static final Duration TIMEOUT = Duration.ofSeconds(120);
   private static final String RESTART = "Node 1 starts again";

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
  * against three node processes.
  */
 @Tag("long")
-@Tag("share-operations")
+@Tag("operations")
 class OperatingCommandsTest {
   private static final Pattern BLOCK = Pattern.compile("```sh\\R(.*?)```", Pattern.DOTALL);
   private static final String STATUS = "/tidemark/api/status";

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * the link between nodes 1 and 2 is cut, so that the dashboard of node 3 can show all three logs.
  */
 @Tag("long")
-@Tag("share-dashboard")
+@Tag("dashboard")
 class PartitionBrowserTest {
   private static final String TOPIC = "payments";
   private static final String TRUNCATION =

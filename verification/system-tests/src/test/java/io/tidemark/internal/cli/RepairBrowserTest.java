@@ -31,7 +31,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * The test leaves its screenshot in {@code target}.
  */
 @Tag("long")
-@Tag("share-dashboard")
+@Tag("dashboard")
 class RepairBrowserTest {
   /**
    * Leaders stay in place, because an action that overlaps a leader change may have to be repeated.

@@ -45,7 +45,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the tutorial's unchanged sources, with a management port for the status. */
 @Tag("long")
-@Tag("share-operations")
+@Tag("operations")
 class TutorialGrowsTest {
   private static final Path SOURCES = ProjectTree.path("examples/tutorial/src/main");
 

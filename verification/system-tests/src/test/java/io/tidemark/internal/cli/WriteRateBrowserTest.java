@@ -19,7 +19,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** The dashboard of an application that has entities and state machines, but no topics. */
 @Tag("long")
-@Tag("share-dashboard")
+@Tag("dashboard")
 class WriteRateBrowserTest {
   private static final int PORT = FreePorts.find(1).get(0);
 

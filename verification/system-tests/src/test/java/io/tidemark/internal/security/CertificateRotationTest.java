@@ -43,7 +43,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Three nodes with the four lines of docs/how-to/security.md, and the rotation that it describes.
  */
 @Tag("long")
-@Tag("share-operations")
+@Tag("operations")
 class CertificateRotationTest {
   private static final long REJECTED = -1;
 

@@ -53,7 +53,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests replacing, adding, draining and recovering nodes, with real nodes in this JVM. */
 @Tag("long")
-@Tag("share-operations")
+@Tag("operations")
 public class SelfHealingTest {
   private static final String TOPIC = "orders";
 
