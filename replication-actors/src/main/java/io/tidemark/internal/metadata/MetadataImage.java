@@ -121,106 +121,119 @@ public record MetadataImage(
   public MetadataImage apply(long offset, MetadataRecord record) {
     requireNextOffset(offset);
     Draft draft = new Draft(this);
-    if (record instanceof ClusterNamed r) {
-      draft.clusterId = r.clusterId();
-    } else if (record instanceof MetadataRecord.FeatureLevelSet r) {
-      require(
-          r.level().number() > features.level().number(),
-          "%s is not above %s",
-          r.level(),
-          features.level());
-      draft.features = features.with(r.level());
-    } else if (record instanceof BrokerSnapshot r) {
-      draft.brokers = brokers.plus(r.brokerId(), brokerFromSnapshot(r));
-      draft.features = features.with(r.brokerId(), r.buildVersion());
-    } else if (record instanceof BrokerRegistered r) {
-      draft.brokers = brokers.plus(r.brokerId(), brokerFromRegistration(offset, r));
-      draft.features = features.with(r.brokerId(), r.buildVersion());
-      if (clusterId == null) {
-        // The controller has no source of randomness, so the cluster borrows its first broker's
-        // random ID.
-        draft.clusterId = r.incarnation();
-      }
-    } else if (record instanceof BrokerFenced r) {
-      RegisteredBroker fenced =
-          requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asFenced(r.expired());
-      draft.brokers = brokers.plus(r.brokerId(), fenced);
-    } else if (record instanceof MetadataRecord.SessionExpired r) {
-      RegisteredBroker suspected = requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch());
-      require(suspected.isSuspected(), "broker %s was not reported dead", r.brokerId());
-      draft.brokers = brokers.plus(r.brokerId(), suspected.asExpiredWhileFenced());
-    } else if (record instanceof BrokerUnfenced r) {
-      draft.brokers =
-          brokers.plus(
-              r.brokerId(), requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asUnfenced());
-    } else if (record instanceof MetadataRecord.BrokerStarted r) {
-      draft.brokers =
-          brokers.plus(
-              r.brokerId(), requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asStarted());
-    } else if (record instanceof MetadataRecord.LeaseRevoked r) {
-      draft.brokers =
-          brokers.plus(
-              r.brokerId(), requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asRevoked());
-    } else if (record instanceof BrokerShuttingDown r) {
-      draft.brokers =
-          brokers.plus(
-              r.brokerId(),
-              requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).withShuttingDown());
-    } else if (record instanceof MetadataRecord.BrokerUnregistered r) {
-      require(partitionsOn(r.brokerId()).isEmpty(), "broker %s has replicas", r.brokerId());
-      draft.brokers = brokers.minus(requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).id());
-      draft.assignments = assignments.minus(r.brokerId());
-      draft.features = features.without(r.brokerId());
-      draft.nodes = nodes.with(r.brokerId(), NodeState.ACTIVE);
-      draft.settings = settings.with(SettingsOwner.broker(r.brokerId()), Map.of());
-    } else if (record instanceof MetadataRecord.NodeChanged r) {
-      require(brokers.containsKey(r.brokerId()), "broker %s is not registered", r.brokerId());
-      draft.nodes = nodes.with(r.brokerId(), r.state());
-    } else if (record instanceof MetadataRecord.DirectoriesSeen r) {
-      draft.nodes = nodes.with(r);
-    } else if (record instanceof MetadataRecord.QuorumRecovered r) {
-      draft.nodes = nodes.afterForcedRecovery(r.brokerId());
-    } else if (record instanceof MetadataRecord.RecognizedClusterChanged r) {
-      draft.nodes = nodes.with(r.cluster());
-    } else if (record instanceof MetadataRecord.SettingsChanged r) {
-      draft.settings = settings.with(r.owner(), r.values());
-    } else if (record instanceof MetadataRecord.HostingChanged r) {
-      draft.hostings = hostings.plus(r.topic(), r.hosting());
-    } else if (record instanceof TopicCreated r) {
-      require(!topicsByName.containsKey(r.name()), "topic '%s' already exists", r.name());
-      require(!topicsById.containsKey(r.topicId()), "topic id %s already exists", r.topicId());
-      draft.put(TopicImage.of(r));
-    } else if (record instanceof MetadataRecord.TopicConfigured r) {
-      require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
-      draft.put(requireTopic(r.topicId()).withConfigs(r.configs()));
-    } else if (record instanceof MetadataRecord.TopicDeleted r) {
-      draft.deleteTopic(r.topicId());
-    } else if (record instanceof PartitionChanged r) {
-      draft.put(r.partition(), r.state());
-    } else if (record instanceof MetadataRecord.BackupsChanged r) {
-      draft.backups = backups.with(r.status());
-    } else if (record instanceof MetadataRecord.StoreWriterChanged r) {
-      draft.backups = backups.with(r.writer());
-    } else if (record instanceof MetadataRecord.RestoreChanged r) {
-      draft.backups = backups.with(r.restore());
-    } else if (record instanceof MetadataRecord.RestoreOrdered r) {
-      draft.backups = backups.with(r);
-    } else if (record instanceof MetadataRecord.OriginChanged r) {
-      draft.backups = backups.with(r.origin());
-    } else if (record instanceof MetadataRecord.TopicRestored r) {
-      require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
-      draft.backups = backups.with(r);
-    } else if (record instanceof ProducerIdsGiven r) {
-      draft.nextProducerId = r.next();
-    } else if (record instanceof MetadataRecord.AclCreated r) {
-      draft.acls = acls.plus(r.acl());
-    } else if (record instanceof MetadataRecord.AclDeleted r) {
-      draft.acls = acls.minus(r.acl());
-    } else if (!(record instanceof MetadataRecord.LeaderStarted
-        || record instanceof MetadataRecord.NoOperation)) {
-      throw new IllegalArgumentException("unknown record " + record);
+    switch (record) {
+      // The cluster
+      case ClusterNamed r -> draft.clusterId = r.clusterId();
+      case MetadataRecord.FeatureLevelSet r -> raiseFeatureLevel(r, draft);
+      case MetadataRecord.SettingsChanged r ->
+          draft.settings = settings.with(r.owner(), r.values());
+      case ProducerIdsGiven r -> draft.nextProducerId = r.next();
+      case MetadataRecord.AclCreated r -> draft.acls = acls.plus(r.acl());
+      case MetadataRecord.AclDeleted r -> draft.acls = acls.minus(r.acl());
+
+      // The registration and liveness of brokers
+      case BrokerSnapshot r -> loadBroker(r, draft);
+      case BrokerRegistered r -> registerBroker(offset, r, draft);
+      case BrokerFenced r ->
+          draft.put(requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asFenced(r.expired()));
+      case MetadataRecord.SessionExpired r -> expireSession(r, draft);
+      case BrokerUnfenced r ->
+          draft.put(requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asUnfenced());
+      case MetadataRecord.BrokerStarted r ->
+          draft.put(requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asStarted());
+      case MetadataRecord.LeaseRevoked r ->
+          draft.put(requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).asRevoked());
+      case BrokerShuttingDown r ->
+          draft.put(requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).withShuttingDown());
+      case MetadataRecord.BrokerUnregistered r -> unregisterBroker(r, draft);
+
+      // Facts about nodes that survive their restarts
+      case MetadataRecord.NodeChanged r -> changeNode(r, draft);
+      case MetadataRecord.DirectoriesSeen r -> draft.nodes = nodes.with(r);
+      case MetadataRecord.QuorumRecovered r ->
+          draft.nodes = nodes.afterForcedRecovery(r.brokerId());
+      case MetadataRecord.RecognizedClusterChanged r -> draft.nodes = nodes.with(r.cluster());
+
+      // Topics and partitions
+      case TopicCreated r -> createTopic(r, draft);
+      case MetadataRecord.TopicConfigured r -> configureTopic(r, draft);
+      case MetadataRecord.TopicDeleted r -> draft.deleteTopic(r.topicId());
+      case PartitionChanged r -> draft.put(r.partition(), r.state());
+      case MetadataRecord.HostingChanged r ->
+          draft.hostings = hostings.plus(r.topic(), r.hosting());
+
+      // Backups and restores
+      case MetadataRecord.BackupsChanged r -> draft.backups = backups.with(r.status());
+      case MetadataRecord.StoreWriterChanged r -> draft.backups = backups.with(r.writer());
+      case MetadataRecord.RestoreChanged r -> draft.backups = backups.with(r.restore());
+      case MetadataRecord.RestoreOrdered r -> draft.backups = backups.with(r);
+      case MetadataRecord.OriginChanged r -> draft.backups = backups.with(r.origin());
+      case MetadataRecord.TopicRestored r -> markTopicRestored(r, draft);
+
+      // These records only occupy an offset.
+      case MetadataRecord.LeaderStarted _, MetadataRecord.NoOperation _ -> {}
     }
     return draft.build(offset + 1);
+  }
+
+  private void raiseFeatureLevel(MetadataRecord.FeatureLevelSet r, Draft draft) {
+    require(
+        r.level().number() > features.level().number(),
+        "%s is not above %s",
+        r.level(),
+        features.level());
+    draft.features = features.with(r.level());
+  }
+
+  private void loadBroker(BrokerSnapshot r, Draft draft) {
+    draft.put(brokerFromSnapshot(r));
+    draft.features = features.with(r.brokerId(), r.buildVersion());
+  }
+
+  private void registerBroker(long offset, BrokerRegistered r, Draft draft) {
+    draft.put(brokerFromRegistration(offset, r));
+    draft.features = features.with(r.brokerId(), r.buildVersion());
+    if (clusterId == null) {
+      // The controller has no source of randomness, so the cluster borrows its first broker's
+      // random ID.
+      draft.clusterId = r.incarnation();
+    }
+  }
+
+  private void expireSession(MetadataRecord.SessionExpired r, Draft draft) {
+    RegisteredBroker suspected = requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch());
+    require(suspected.isSuspected(), "broker %s was not reported dead", r.brokerId());
+    draft.put(suspected.asExpiredWhileFenced());
+  }
+
+  private void unregisterBroker(MetadataRecord.BrokerUnregistered r, Draft draft) {
+    require(partitionsOn(r.brokerId()).isEmpty(), "broker %s has replicas", r.brokerId());
+    draft.brokers = brokers.minus(requireBrokerWithEpoch(r.brokerId(), r.brokerEpoch()).id());
+    draft.assignments = assignments.minus(r.brokerId());
+    draft.features = features.without(r.brokerId());
+    draft.nodes = nodes.with(r.brokerId(), NodeState.ACTIVE);
+    draft.settings = settings.with(SettingsOwner.broker(r.brokerId()), Map.of());
+  }
+
+  private void changeNode(MetadataRecord.NodeChanged r, Draft draft) {
+    require(brokers.containsKey(r.brokerId()), "broker %s is not registered", r.brokerId());
+    draft.nodes = nodes.with(r.brokerId(), r.state());
+  }
+
+  private void createTopic(TopicCreated r, Draft draft) {
+    require(!topicsByName.containsKey(r.name()), "topic '%s' already exists", r.name());
+    require(!topicsById.containsKey(r.topicId()), "topic id %s already exists", r.topicId());
+    draft.put(TopicImage.of(r));
+  }
+
+  private void configureTopic(MetadataRecord.TopicConfigured r, Draft draft) {
+    require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
+    draft.put(requireTopic(r.topicId()).withConfigs(r.configs()));
+  }
+
+  private void markTopicRestored(MetadataRecord.TopicRestored r, Draft draft) {
+    require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
+    draft.backups = backups.with(r);
   }
 
   /** Returns the image in which the next record is added to the open transaction. */
@@ -545,6 +558,10 @@ public record MetadataImage(
       nodes = image.nodes;
       settings = image.settings;
       hostings = image.hostings;
+    }
+
+    private void put(RegisteredBroker broker) {
+      brokers = brokers.plus(broker.id(), broker);
     }
 
     private void put(TopicImage topic) {
