@@ -11,6 +11,7 @@ import io.tidemark.internal.controller.decision.ControllerInput.CheckFeatureLeve
 import io.tidemark.internal.controller.decision.ControllerInput.Committed;
 import io.tidemark.internal.controller.decision.ControllerInput.ControlRecordAppended;
 import io.tidemark.internal.controller.decision.ControllerInput.Deactivated;
+import io.tidemark.internal.controller.decision.ControllerInput.ForActiveController;
 import io.tidemark.internal.controller.decision.ControllerInput.Heal;
 import io.tidemark.internal.controller.decision.ControllerInput.LocalDecision;
 import io.tidemark.internal.controller.decision.ControllerInput.LogEndReported;
@@ -127,14 +128,16 @@ public final class ControllerCore {
   private List<ControllerEffect> step(ControllerInput input, long nowNanos) {
     List<ControllerEffect> effects = new ArrayList<>();
     MetadataImage imageBefore = active == null ? MetadataImage.EMPTY : active.latestImage();
-    if (input instanceof Activated activated) {
-      activate(activated, nowNanos, effects);
-    } else if (input instanceof Deactivated) {
-      deactivate(effects);
-    } else if (active != null) {
-      handleWhileActive(active, input, nowNanos, effects);
-    } else {
-      handleWhileInactive(input, effects);
+    switch (input) {
+      case Activated activated -> activate(activated, nowNanos, effects);
+      case Deactivated _ -> deactivate(effects);
+      case ForActiveController work -> {
+        if (active != null) {
+          handleWhileActive(active, work, nowNanos, effects);
+        } else {
+          handleWhileInactive(work, effects);
+        }
+      }
     }
 
     // Check the new records before they reach the log, because every broker would act on a wrong
@@ -166,44 +169,42 @@ public final class ControllerCore {
   /** Passes the input to the active controller. The first three cases are its everyday work. */
   private static void handleWhileActive(
       ActiveController controller,
-      ControllerInput input,
+      ForActiveController input,
       long nowNanos,
       List<ControllerEffect> effects) {
-    if (input instanceof RequestReceived received) {
+    switch (input) {
       // For example, a broker's heartbeat, or a leader's proposal to shrink or expand its ISR.
-      controller.handleRequest(received, nowNanos, effects);
-    } else if (input instanceof Committed committed) {
+      case RequestReceived received -> controller.handleRequest(received, nowNanos, effects);
       // The metadata log has its own high watermark, which releases the replies to those requests.
-      controller.handleCommitted(committed.highWatermark(), effects);
-    } else if (input instanceof Tick) {
+      case Committed committed -> controller.handleCommitted(committed.highWatermark(), effects);
       // Detects failed brokers, and elects new leaders for their partitions.
-      controller.handleTick(nowNanos, effects);
-    } else if (input instanceof LogEndReported report) {
+      case Tick _ -> controller.handleTick(nowNanos, effects);
       // A partition without a live in-sync replica gets its leader by a comparison of the logs.
-      controller.handleLogEnd(report, nowNanos);
-    } else if (input instanceof Heal heal) {
+      case LogEndReported report -> controller.handleLogEnd(report, nowNanos);
       // Replaces nodes that have been down for too long, and balances the replicas.
-      controller.runSelfHealing(heal, nowNanos, effects);
-    } else if (input instanceof CheckFeatureLevel check) {
+      case Heal heal -> controller.runSelfHealing(heal, nowNanos, effects);
       // Enables new record and message formats once all nodes support them.
-      controller.checkFeatureLevel(check, nowNanos, effects);
-    } else if (input instanceof LocalDecision decision) {
+      case CheckFeatureLevel check -> controller.checkFeatureLevel(check, nowNanos, effects);
       // A change that comes from this node itself, such as the next step of a restore.
-      controller.handleLocalDecision(decision, effects);
-    } else if (input instanceof ControlRecordAppended appended) {
+      case LocalDecision decision -> controller.handleLocalDecision(decision, effects);
       // The quorum has recorded a change of its voters, which occupies an offset in the same log.
-      controller.handleControlRecordAppended(appended.offset());
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
+      case ControlRecordAppended appended ->
+          controller.handleControlRecordAppended(appended.offset());
     }
   }
 
   /** Rejects the inputs whose senders are waiting for a response, and ignores all others. */
-  private static void handleWhileInactive(ControllerInput input, List<ControllerEffect> effects) {
-    if (input instanceof RequestReceived received) {
-      effects.add(notControllerReply(received.token()));
-    } else if (input instanceof LocalDecision decision) {
-      effects.add(notControllerReply(decision.token()));
+  private static void handleWhileInactive(
+      ForActiveController input, List<ControllerEffect> effects) {
+    switch (input) {
+      case RequestReceived received -> effects.add(notControllerReply(received.token()));
+      case LocalDecision decision -> effects.add(notControllerReply(decision.token()));
+      case Committed _,
+          Tick _,
+          LogEndReported _,
+          Heal _,
+          CheckFeatureLevel _,
+          ControlRecordAppended _ -> {}
     }
   }
 

@@ -15,14 +15,26 @@ import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloResponse;
 import io.tidemark.internal.protocol.controller.QuorumMessage.ResignationCause;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.CompactResponse;
 import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
+import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
+import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
+import io.tidemark.internal.protocol.replica.PushHighWatermarkResponse;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.quorum.leader.QuorumLeader;
 import io.tidemark.internal.quorum.model.QuorumEffect;
 import io.tidemark.internal.quorum.model.QuorumInput;
@@ -84,7 +96,7 @@ public final class QuorumCore {
   private final RaftInvariants invariants;
 
   /** The inputs that wait until the log is recovered and the election state is durable. */
-  private final Deque<QuorumInput> queuedInputs = new ArrayDeque<>();
+  private final Deque<QuorumInput.Deferrable> queuedInputs = new ArrayDeque<>();
 
   /** When the log failed, or {@link #NOT_FAILED} while it works or is being recovered. */
   private long logFailedAtNanos = NOT_FAILED;
@@ -138,30 +150,40 @@ public final class QuorumCore {
    * inputs. A disk result must bypass the queue, because it is what the queue is waiting for.
    */
   private void handleOrEnqueue(QuorumInput input, QuorumStep step) {
-    if (input instanceof QuorumInput.LogRecovered recovered) {
-      roles.handleLogRecovered(recovered.log(), step);
-      invariants.checkInput(input, step.effects(), /* firstEffect= */ 0);
-    } else if (input instanceof QuorumInput.LogPersisted persisted) {
-      handlePersisted(persisted.log(), step);
-      invariants.checkInput(input, step.effects(), /* firstEffect= */ 0);
-    } else if (input instanceof QuorumInput.LogFailed) {
-      roles.handleLogFailure(step);
-      logFailedAtNanos = step.now();
-    } else if (input instanceof QuorumInput.ResponseReceived received
-        && FallbackMetadataFetcher.ownsRequestId(received.requestId())) {
-      fallbackFetcher.handleResponse(received.requestId(), received.response(), step);
-    } else if (input instanceof QuorumInput.TimePassed && !canProcessInputs()) {
-      // Drop the tick, so that ticks cannot fill the queue while the disk hangs. An expired
-      // deadline causes a new tick as soon as inputs are processed again.
-    } else {
-      queuedInputs.add(input);
+    switch (input) {
+      case QuorumInput.DiskResult result -> handleDiskResult(result, step);
+      case QuorumInput.ResponseReceived received
+          when FallbackMetadataFetcher.ownsRequestId(received.requestId()) ->
+          fallbackFetcher.handleResponse(received.requestId(), received.response(), step);
+      case QuorumInput.TimePassed _ when !canProcessInputs() -> {
+        // Drop the tick, so that ticks cannot fill the queue while the disk hangs. An expired
+        // deadline causes a new tick as soon as inputs are processed again.
+      }
+      case QuorumInput.Deferrable deferrable -> queuedInputs.add(deferrable);
+    }
+  }
+
+  private void handleDiskResult(QuorumInput.DiskResult result, QuorumStep step) {
+    switch (result) {
+      case QuorumInput.LogRecovered recovered -> {
+        roles.handleLogRecovered(recovered.log(), step);
+        invariants.checkInput(result, step.effects(), /* firstEffect= */ 0);
+      }
+      case QuorumInput.LogPersisted persisted -> {
+        handlePersisted(persisted.log(), step);
+        invariants.checkInput(result, step.effects(), /* firstEffect= */ 0);
+      }
+      case QuorumInput.LogFailed _ -> {
+        roles.handleLogFailure(step);
+        logFailedAtNanos = step.now();
+      }
     }
   }
 
   /** Processes the queued inputs in order, until one of them has to wait for the disk. */
   private void processQueuedInputs(QuorumStep step) {
     while (canProcessInputs() && !queuedInputs.isEmpty()) {
-      QuorumInput input = queuedInputs.remove();
+      QuorumInput.Deferrable input = queuedInputs.remove();
       int firstEffect = step.effects().size();
       process(input, step);
       invariants.checkInput(input, step.effects(), firstEffect);
@@ -182,63 +204,44 @@ public final class QuorumCore {
         && roles.state() != QuorumState.FAILED;
   }
 
-  private void process(QuorumInput input, QuorumStep step) {
-    if (input instanceof QuorumInput.AppendRequested append) {
-      handleAppend(append, step);
-    } else if (input instanceof QuorumInput.RequestReceived received) {
-      handleRequest(received.token(), received.request(), step);
-    } else if (input instanceof QuorumInput.ResponseReceived received) {
-      handleResponse(received.requestId(), received.response(), step);
-    } else if (input instanceof QuorumInput.SnapshotCreated snapshot) {
-      snapshots.storeSnapshot(snapshot, step);
-    } else if (input instanceof QuorumInput.LeadershipCheckRequested check) {
-      handleLeadershipCheck(check, step);
-    } else {
-      processElectionInput(input, step);
-    }
-  }
+  private void process(QuorumInput.Deferrable input, QuorumStep step) {
+    switch (input) {
+      // Replicating the metadata log
+      case QuorumInput.AppendRequested append -> handleAppend(append, step);
+      case QuorumInput.RequestReceived received ->
+          handleRequest(received.token(), received.request(), step);
+      case QuorumInput.ResponseReceived received ->
+          handleResponse(received.requestId(), received.response(), step);
+      case QuorumInput.SnapshotCreated snapshot -> snapshots.storeSnapshot(snapshot, step);
+      case QuorumInput.LeadershipCheckRequested check -> handleLeadershipCheck(check, step);
 
-  /** Processes the inputs that start, decide or announce an election, and passes the others on. */
-  private void processElectionInput(QuorumInput input, QuorumStep step) {
-    if (input instanceof QuorumInput.TimePassed) {
-      timeouts.handleTimePassed(step);
-    } else if (input instanceof QuorumInput.VoterSuspected suspected) {
-      elections.handleVoterSuspected(suspected.voterId(), step);
-    } else if (input instanceof QuorumInput.VoteRequestReceived vote) {
-      elections.handleVoteRequest(vote.token(), vote.request(), step);
-    } else if (input instanceof QuorumInput.VoteResponseReceived vote) {
-      elections.handleVoteResponse(vote.response(), step);
-    } else if (input instanceof QuorumInput.BeginEpochReceived begin) {
-      elections.handleBeginQuorumEpoch(begin.message(), step);
-    } else if (input instanceof QuorumInput.EndEpochReceived end) {
-      elections.handleEndQuorumEpoch(end.message(), step);
-    } else if (input instanceof QuorumInput.ResignRequested) {
-      timeouts.prepareForShutdown(step);
-    } else if (input instanceof QuorumInput.DiskHangs hangs) {
-      handleHangingDisk(hangs.brokerId(), step);
-    } else if (input instanceof QuorumInput.HeldOutsideOfCluster outside) {
-      maybeHandOverTo(outside.runningMembers(), step);
-    } else {
-      processMembershipInput(input, step);
-    }
-  }
+      // Starting, deciding and announcing an election
+      case QuorumInput.TimePassed _ -> timeouts.handleTimePassed(step);
+      case QuorumInput.VoterSuspected suspected ->
+          elections.handleVoterSuspected(suspected.voterId(), step);
+      case QuorumInput.VoteRequestReceived vote ->
+          elections.handleVoteRequest(vote.token(), vote.request(), step);
+      case QuorumInput.VoteResponseReceived vote ->
+          elections.handleVoteResponse(vote.response(), step);
+      case QuorumInput.BeginEpochReceived begin ->
+          elections.handleBeginQuorumEpoch(begin.message(), step);
+      case QuorumInput.EndEpochReceived end -> elections.handleEndQuorumEpoch(end.message(), step);
+      case QuorumInput.ResignRequested _ -> timeouts.prepareForShutdown(step);
+      case QuorumInput.DiskHangs hangs -> handleHangingDisk(hangs.brokerId(), step);
+      case QuorumInput.HeldOutsideOfCluster outside ->
+          maybeHandOverTo(outside.runningMembers(), step);
 
-  /** Processes the inputs by which members find each other, form a quorum and change its voters. */
-  private void processMembershipInput(QuorumInput input, QuorumStep step) {
-    if (input instanceof QuorumInput.HelloRequestReceived hello) {
-      handleHelloRequest(hello.token(), hello.request(), step);
-    } else if (input instanceof QuorumInput.HelloResponseReceived hello) {
-      handleHelloResponse(hello.response(), step);
-    } else if (input instanceof QuorumInput.AddressChanged moved) {
-      addresses.recordAdvertisedAddress(moved.id(), moved.directory(), moved.address());
-    } else if (input instanceof QuorumInput.ExistingClusterFound cluster) {
-      timeouts.handleExistingCluster(cluster.address());
-    } else if (input instanceof QuorumInput.CreateRequested) {
-      timeouts.createQuorum(step);
-    } else if (input instanceof QuorumInput.VoterChangeRequested request) {
-      handleVoterChange(request.token(), request.change(), step);
-    } else {
-      throw new IllegalArgumentException("unknown input " + input);
+      // Finding the other members, forming a quorum and changing its voters
+      case QuorumInput.HelloRequestReceived hello ->
+          handleHelloRequest(hello.token(), hello.request(), step);
+      case QuorumInput.HelloResponseReceived hello -> handleHelloResponse(hello.response(), step);
+      case QuorumInput.AddressChanged moved ->
+          addresses.recordAdvertisedAddress(moved.id(), moved.directory(), moved.address());
+      case QuorumInput.ExistingClusterFound cluster ->
+          timeouts.handleExistingCluster(cluster.address());
+      case QuorumInput.CreateRequested _ -> timeouts.createQuorum(step);
+      case QuorumInput.VoterChangeRequested request ->
+          handleVoterChange(request.token(), request.change(), step);
     }
   }
 
@@ -315,22 +318,36 @@ public final class QuorumCore {
 
   /** Passes a response to the role that sent the request, or drops it if that role has ended. */
   private void handleResponse(long requestId, ReplicaResponse response, QuorumStep step) {
-    if (response instanceof FetchResponse fetched) {
-      handleFetchResponse(requestId, fetched, step);
-    } else if (response instanceof FetchSnapshotResponse snapshotPart) {
-      handleFetchSnapshotResponse(requestId, snapshotPart, step);
-    } else if (response instanceof OffsetsForLeaderEpochResponse epochEnd) {
-      QuorumFollower follower = roles.followerRole();
-      if (follower != null) {
-        follower.handleOffsetsForLeaderEpochResponse(requestId, epochEnd, step);
+    switch (response) {
+      case FetchResponse fetched -> handleFetchResponse(requestId, fetched, step);
+      case FetchSnapshotResponse snapshotPart ->
+          handleFetchSnapshotResponse(requestId, snapshotPart, step);
+      case OffsetsForLeaderEpochResponse epochEnd -> {
+        QuorumFollower follower = roles.followerRole();
+        if (follower != null) {
+          follower.handleOffsetsForLeaderEpochResponse(requestId, epochEnd, step);
+        }
       }
-    } else if (response instanceof ConfirmEpochResponse confirmation) {
-      QuorumLeader leader = roles.leaderRole();
-      if (leader != null) {
-        leader.handleConfirmEpochResponse(requestId, confirmation, step);
+      case ConfirmEpochResponse confirmation -> {
+        QuorumLeader leader = roles.leaderRole();
+        if (leader != null) {
+          leader.handleConfirmEpochResponse(requestId, confirmation, step);
+        }
       }
-    } else {
-      throw new IllegalArgumentException("unexpected answer " + response);
+      // No member of the quorum sends the requests for these responses.
+      case BackupResponse _,
+          CompactResponse _,
+          DeleteRecordsResponse _,
+          DescribeProducersResponse _,
+          FetchProducersResponse _,
+          ListOffsetsResponse _,
+          ProduceResponse _,
+          PushHighWatermarkResponse _,
+          ReadStreamResponse _,
+          SessionResponse _,
+          TransactionResponse _,
+          WakeFollowerResponse _ ->
+          throw new IllegalArgumentException("unexpected answer " + response);
     }
   }
 
@@ -518,7 +535,7 @@ public final class QuorumCore {
    */
   private void redirectQueuedRequests(QuorumStep step) {
     CurrentLeader leader = new CurrentLeader(fallbackFetcher.leaderId(), fallbackFetcher.epoch());
-    for (Iterator<QuorumInput> inputs = queuedInputs.iterator(); inputs.hasNext(); ) {
+    for (Iterator<QuorumInput.Deferrable> inputs = queuedInputs.iterator(); inputs.hasNext(); ) {
       if (inputs.next() instanceof QuorumInput.RequestReceived received) {
         inputs.remove();
         step.respond(

@@ -13,6 +13,9 @@ import java.util.List;
  */
 public sealed interface ControllerInput {
 
+  /** An input that only the active controller acts on. Other nodes reject or ignore it. */
+  sealed interface ForActiveController extends ControllerInput {}
+
   /**
    * This node leads the quorum, and the first record of its epoch is committed.
    *
@@ -32,21 +35,21 @@ public sealed interface ControllerInput {
    *
    * @param token identifies the request, and is returned with the reply
    */
-  record RequestReceived(long token, ControllerRequest request) implements ControllerInput {}
+  record RequestReceived(long token, ControllerRequest request) implements ForActiveController {}
 
   /**
    * A metadata change that other code on this node submits. It gets a reply just as a request does.
    */
-  record LocalDecision(long token, MetadataDecision decision) implements ControllerInput {}
+  record LocalDecision(long token, MetadataDecision decision) implements ForActiveController {}
 
   /** The quorum has committed all records of the metadata log below {@code highWatermark}. */
-  record Committed(long highWatermark) implements ControllerInput {}
+  record Committed(long highWatermark) implements ForActiveController {}
 
   /** The quorum appended its own record at this offset, after all records of the controller. */
-  record ControlRecordAppended(long offset) implements ControllerInput {}
+  record ControlRecordAppended(long offset) implements ForActiveController {}
 
   /** Time has passed; expected every 50 ms, or every 125 ms while the controller is idle. */
-  record Tick() implements ControllerInput {}
+  record Tick() implements ForActiveController {}
 
   /**
    * Triggers the check for failed nodes, voters that must be replaced, and uneven load; expected
@@ -56,15 +59,15 @@ public sealed interface ControllerInput {
    * @param lateVoters addresses of the nodes that become voters when they first run
    */
   record Heal(List<Voter> voters, QuorumDescription quorum, List<String> lateVoters)
-      implements ControllerInput {}
+      implements ForActiveController {}
 
   /**
    * Triggers the check whether the feature level must be set or raised; expected every 250 ms.
    *
    * @param voters the quorum's latest voters, even if their change is not committed yet
    */
-  record CheckFeatureLevel(List<Voter> voters) implements ControllerInput {}
+  record CheckFeatureLevel(List<Voter> voters) implements ForActiveController {}
 
   /** A replica's response to {@link ControllerEffect.RequestLogEnd}. */
-  record LogEndReported(ReplicaLogEnd logEnd) implements ControllerInput {}
+  record LogEndReported(ReplicaLogEnd logEnd) implements ForActiveController {}
 }
