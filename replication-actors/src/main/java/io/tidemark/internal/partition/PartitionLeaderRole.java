@@ -23,24 +23,41 @@ import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.partition.model.ReplicaMemoryAccount;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.BackupRequest;
+import io.tidemark.internal.protocol.replica.BackupResponse;
+import io.tidemark.internal.protocol.replica.CompactRequest;
+import io.tidemark.internal.protocol.replica.CompactResponse;
+import io.tidemark.internal.protocol.replica.ConfirmEpochRequest;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.protocol.replica.DeleteRecordsResponse;
 import io.tidemark.internal.protocol.replica.DescribeProducersRequest;
+import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchProducersRequest;
+import io.tidemark.internal.protocol.replica.FetchProducersResponse;
 import io.tidemark.internal.protocol.replica.FetchRequest;
+import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
+import io.tidemark.internal.protocol.replica.FetchSnapshotRequest;
+import io.tidemark.internal.protocol.replica.FetchSnapshotResponse;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ForwardedRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
+import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochRequest;
+import io.tidemark.internal.protocol.replica.OffsetsForLeaderEpochResponse;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkRequest;
 import io.tidemark.internal.protocol.replica.PushHighWatermarkResponse;
+import io.tidemark.internal.protocol.replica.ReadStreamRequest;
+import io.tidemark.internal.protocol.replica.ReadStreamResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionResponse;
 import io.tidemark.internal.protocol.replica.TransactionResponse;
+import io.tidemark.internal.protocol.replica.WakeFollowerRequest;
+import io.tidemark.internal.protocol.replica.WakeFollowerResponse;
 import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
 import io.tidemark.internal.replication.LogResponses;
 import io.tidemark.internal.replication.LogWriter;
@@ -173,38 +190,44 @@ public final class PartitionLeaderRole implements ReplicaRole.Active {
   /** Handles a request for this partition. Every request gets a response, immediately or later. */
   void handleRequest(ReplicaInput.RequestReceived received, ReplicaStep step) {
     ReplicaRequest<?> request = received.request();
-    if (request instanceof FetchRequest fetch) {
-      handleFetch(received, fetch, step);
-    } else if (request instanceof ProduceRequest produce) {
-      handleProduce(received, produce, step);
-    } else if (request instanceof OffsetsForLeaderEpochRequest epochOffsets) {
-      leader.handleOffsetsForLeaderEpoch(received.token(), epochOffsets, step);
-    } else if (request instanceof FetchProducersRequest producers) {
-      leader.handleFetchProducers(received.token(), producers, step);
-    } else if (request instanceof PushHighWatermarkRequest) {
-      pushHighWatermarkFor(received, step);
-      step.respond(received.token(), new PushHighWatermarkResponse(ErrorCode.NONE));
-    } else if (request instanceof ListOffsetsRequest list) {
-      handleListOffsets(received, list, step);
-    } else if (request instanceof DeleteRecordsRequest delete) {
-      handleDeleteRecords(received, delete, step);
-    } else if (request instanceof WriteMarkerRequest marker && !isr.view().topic().internal()) {
-      if (checkLeaderOrReject(received, step)) {
-        transactions.handleWriteMarker(received, marker, step);
-        leader.completeDelayedFetches(step);
-        checkForSlowReplicas(step);
+    switch (request) {
+      case FetchRequest fetch -> handleFetch(received, fetch, step);
+      case ProduceRequest produce -> handleProduce(received, produce, step);
+      case OffsetsForLeaderEpochRequest epochOffsets ->
+          leader.handleOffsetsForLeaderEpoch(received.token(), epochOffsets, step);
+      case FetchProducersRequest producers ->
+          leader.handleFetchProducers(received.token(), producers, step);
+      case PushHighWatermarkRequest _ -> {
+        pushHighWatermarkFor(received, step);
+        step.respond(received.token(), new PushHighWatermarkResponse(ErrorCode.NONE));
       }
-    } else if (request instanceof WriteMarkerRequest || request instanceof ForwardedRequest) {
-      step.add(new ReplicaEffect.Forward(received.token(), request));
-    } else if (request instanceof BackupRequest backup) {
-      if (checkLeaderOrReject(received, step)) {
-        backups.handleRequest(received.token(), backup, step);
-        advanceHighWatermark(step);
+      case ListOffsetsRequest list -> handleListOffsets(received, list, step);
+      case DeleteRecordsRequest delete -> handleDeleteRecords(received, delete, step);
+      case WriteMarkerRequest marker when !isr.view().topic().internal() -> {
+        if (checkLeaderOrReject(received, step)) {
+          transactions.handleWriteMarker(received, marker, step);
+          leader.completeDelayedFetches(step);
+          checkForSlowReplicas(step);
+        }
       }
-    } else if (request instanceof DescribeProducersRequest) {
-      step.respond(received.token(), LogResponses.describeProducers(writer.log().producers()));
-    } else {
-      throw new IllegalArgumentException("unexpected request to a partition's leader: " + request);
+      case WriteMarkerRequest _, ForwardedRequest<?> _ ->
+          step.add(new ReplicaEffect.Forward(received.token(), request));
+      case BackupRequest backup -> {
+        if (checkLeaderOrReject(received, step)) {
+          backups.handleRequest(received.token(), backup, step);
+          advanceHighWatermark(step);
+        }
+      }
+      case DescribeProducersRequest _ ->
+          step.respond(received.token(), LogResponses.describeProducers(writer.log().producers()));
+      // ReplicaCore responds to the first four itself, and only the metadata log has snapshots.
+      case CompactRequest _,
+          ConfirmEpochRequest _,
+          ReadStreamRequest _,
+          WakeFollowerRequest _,
+          FetchSnapshotRequest _ ->
+          throw new IllegalArgumentException(
+              "unexpected request to a partition's leader: " + request);
     }
   }
 
@@ -241,12 +264,10 @@ public final class PartitionLeaderRole implements ReplicaRole.Active {
 
   private void handleFetch(
       ReplicaInput.RequestReceived received, FetchRequest request, ReplicaStep step) {
-    if (request.fetcher() instanceof Fetcher.Follower follower) {
-      handleFollowerFetch(received.token(), request, follower, step);
-    } else if (request.fetcher() instanceof Fetcher.Consumer consumer) {
-      handleConsumerFetch(received, request, consumer, step);
-    } else {
-      throw new IllegalArgumentException("unknown fetcher in " + request);
+    switch (request.fetcher()) {
+      case Fetcher.Follower follower ->
+          handleFollowerFetch(received.token(), request, follower, step);
+      case Fetcher.Consumer consumer -> handleConsumerFetch(received, request, consumer, step);
     }
   }
 
@@ -326,14 +347,32 @@ public final class PartitionLeaderRole implements ReplicaRole.Active {
 
   @Override
   public void handleResponse(long requestId, ReplicaResponse response, ReplicaStep step) {
-    if (response instanceof ConfirmEpochResponse confirmation) {
-      leadership.handleResponse(requestId, confirmation, step);
-    } else if (response instanceof TransactionResponse verification) {
-      transactions.handleVerificationResponse(requestId, verification, step);
-      leader.completeDelayedFetches(step);
-      checkForSlowReplicas(step);
-    } else if (!ReplicaRole.isRequestedByAnyRole(response)) {
-      throw new IllegalArgumentException("unexpected answer " + response);
+    switch (response) {
+      case ConfirmEpochResponse confirmation ->
+          leadership.handleResponse(requestId, confirmation, step);
+      case TransactionResponse verification -> {
+        transactions.handleVerificationResponse(requestId, verification, step);
+        leader.completeDelayedFetches(step);
+        checkForSlowReplicas(step);
+      }
+      // The first three are late responses to this replica's requests as a follower. The response
+      // to a wake-up contains nothing that the leader needs.
+      case FetchResponse _,
+          OffsetsForLeaderEpochResponse _,
+          FetchProducersResponse _,
+          WakeFollowerResponse _ -> {}
+      // No role of a partition replica sends the requests for these responses.
+      case BackupResponse _,
+          CompactResponse _,
+          DeleteRecordsResponse _,
+          DescribeProducersResponse _,
+          FetchSnapshotResponse _,
+          ListOffsetsResponse _,
+          ProduceResponse _,
+          PushHighWatermarkResponse _,
+          ReadStreamResponse _,
+          SessionResponse _ ->
+          throw new IllegalArgumentException("unexpected answer " + response);
     }
   }
 

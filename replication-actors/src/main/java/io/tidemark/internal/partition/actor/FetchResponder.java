@@ -31,10 +31,10 @@ public final class FetchResponder {
    */
   public record ReadCompleted(
       ReplicaEffect.Respond effect, boolean throttled, @Nullable Throwable failure)
-      implements ReplicaMessage.Local {}
+      implements PartitionReplicaMessage {}
 
   /** Number of bytes that were sent to a throttled follower. */
-  record RecordsSent(int bytes) implements ReplicaMessage.Local {}
+  record RecordsSent(int bytes) implements PartitionReplicaMessage {}
 
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.REPLICA);
 

@@ -48,7 +48,7 @@ public final class LocalReplicas {
    */
   public record Request(
       ReplicaRequest<?> request, boolean internal, Consumer<ReplicaResponse> callback)
-      implements ReplicaMessage.Local {
+      implements PartitionReplicaMessage {
 
     @SuppressWarnings("unchecked")
     static <A extends ReplicaResponse> Request of(
@@ -61,7 +61,7 @@ public final class LocalReplicas {
    * Delivers a {@link ReplicaInput.LimitCompaction}, which must be sent again if the replica
    * restarts.
    */
-  record LimitCompaction(ReplicaInput.LimitCompaction limit) implements ReplicaMessage.Local {}
+  record LimitCompaction(ReplicaInput.LimitCompaction limit) implements PartitionReplicaMessage {}
 
   private static final String STOPPED =
       "the replica has stopped; it is unknown whether the record was written";

@@ -1,8 +1,6 @@
 package io.tidemark.internal.partition.actor;
 
-import akka.actor.typed.Behavior;
 import akka.actor.typed.javadsl.ActorContext;
-import akka.actor.typed.javadsl.ReceiveBuilder;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.log.compaction.CompactionStepResult;
@@ -12,7 +10,6 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,13 +21,13 @@ import org.jspecify.annotations.Nullable;
  * that blocks runs on other threads, and reports back with a message.
  */
 final class LogMaintenance {
-  private record CheckRetention() implements ReplicaMessage.Local {}
+  record CheckRetention() implements PartitionReplicaMessage {}
 
-  private record CheckCompaction() implements ReplicaMessage.Local {}
+  record CheckCompaction() implements PartitionReplicaMessage {}
 
-  private record CompactionStepCompleted(
+  record CompactionStepCompleted(
       @Nullable CompactionStepResult progress, @Nullable Throwable failure)
-      implements ReplicaMessage.Local {}
+      implements PartitionReplicaMessage {}
 
   private final ActorContext<ReplicaMessage> context;
   private final LogAccess log;
@@ -65,34 +62,18 @@ final class LogMaintenance {
     }
   }
 
-  /**
-   * Adds the handlers for this class's messages to the actor's own handlers.
-   *
-   * @param runCore passes an input to the replica's core, and executes the resulting effects
-   */
-  ReceiveBuilder<ReplicaMessage> addHandlers(
-      ReceiveBuilder<ReplicaMessage> handlers,
-      Function<ReplicaInput, Behavior<ReplicaMessage>> runCore) {
-    return handlers
-        .onMessage(ReplicaBackups.Completed.class, done -> runCore.apply(done.input().get()))
-        .onMessage(CheckRetention.class, tick -> runCore.apply(retentionCheck()))
-        .onMessage(CheckCompaction.class, tick -> runCore.apply(compactionCheck()))
-        .onMessage(CompactionStepCompleted.class, step -> runCore.apply(completeStep(step)))
-        .onMessage(LocalReplicas.LimitCompaction.class, message -> runCore.apply(message.limit()));
-  }
-
-  private ReplicaInput retentionCheck() {
+  ReplicaInput retentionCheck() {
     boolean diskNearlyFull = log.diskSpace().nearlyFull();
     return new ReplicaInput.CheckRetention(clock.now().reachedMs(diskNearlyFull), diskNearlyFull);
   }
 
-  private ReplicaInput compactionCheck() {
+  ReplicaInput compactionCheck() {
     return new ReplicaInput.CheckCompaction(
         clock.now().reachedMs(), log.diskSpace(), UUID.randomUUID());
   }
 
   /** Reports the failure of a compaction step, if any, and returns the step's result. */
-  private ReplicaInput completeStep(CompactionStepCompleted step) {
+  ReplicaInput completeStep(CompactionStepCompleted step) {
     String reason = null;
     if (step.failure() != null) {
       reason = LogAccess.reasonOf(step.failure());

@@ -8,7 +8,6 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
-import akka.actor.typed.javadsl.ReceiveBuilder;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.channel.DataChannels;
@@ -61,24 +60,24 @@ import org.jspecify.annotations.Nullable;
 public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   /** Newer metadata from this node's broker. */
-  public record UpdateView(PartitionView view) implements ReplicaMessage.Local {}
+  public record UpdateView(PartitionView view) implements PartitionReplicaMessage {}
 
   /** Stops the replica so that its log can be deleted; {@link ReplicaRemoved} confirms it. */
-  public record Remove() implements ReplicaMessage.Local {}
+  public record Remove() implements PartitionReplicaMessage {}
 
   /**
    * Runs {@code ready} when there are readable records at or after this offset, or when the
    * replica's role has changed. Does not run it when the replica stops first.
    */
   public record AwaitRecords(long offset, IsolationLevel isolation, NewRecordWaiters.WakeUp ready)
-      implements ReplicaMessage.Local {}
+      implements PartitionReplicaMessage {}
 
   /** Requests the log end for the controller, which is electing a leader. */
   public record ReportLogEnd(ActorRef<ReplicaMessage.LogEndDescribed> replyTo)
-      implements ReplicaMessage.Local {}
+      implements PartitionReplicaMessage {}
 
   /** Stops the replica normally. */
-  public record Stop() implements ReplicaMessage.Local {}
+  public record Stop() implements PartitionReplicaMessage {}
 
   /**
    * Passes a request to the broker's group or transaction coordinator, on whose thread the callback
@@ -87,14 +86,14 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   public record SendToCoordinator(Request<?> request, Consumer<Response> callback)
       implements BrokerMessage.Local {}
 
-  private record WrappedLogNotice(PartitionLog.Notice notice) implements ReplicaMessage.Local {}
+  record WrappedLogNotice(PartitionLog.Notice notice) implements PartitionReplicaMessage {}
 
-  private record WrappedControllerResponse(ReplicaMessage.ControllerAnswered reply)
-      implements ReplicaMessage.Local {}
+  record WrappedControllerResponse(ReplicaMessage.ControllerAnswered reply)
+      implements PartitionReplicaMessage {}
 
-  private record TimePassed() implements ReplicaMessage.Local {}
+  record TimePassed() implements PartitionReplicaMessage {}
 
-  private record ExpireCache() implements ReplicaMessage.Local {}
+  record ExpireCache() implements PartitionReplicaMessage {}
 
   /**
    * Objects that all replicas of a node share.
@@ -211,9 +210,8 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   @Override
   public Receive<ReplicaMessage> createReceive() {
-    Receive<ReplicaMessage> handlers = handlers();
     return newReceiveBuilder()
-        .onAnyMessage(message -> handleOrReportFailure(message, handlers))
+        .onAnyMessage(this::handleOrReportFailure)
         .onSignal(Terminated.class, this::onLogTerminated)
         .onSignal(PostStop.class, this::onPostStop)
         .build();
@@ -223,10 +221,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    * Handles a message. An exception stops this actor, so it is first reported to the broker, which
    * is responsible for restarting the replica.
    */
-  private Behavior<ReplicaMessage> handleOrReportFailure(
-      ReplicaMessage message, Receive<ReplicaMessage> handlers) throws Exception {
+  private Behavior<ReplicaMessage> handleOrReportFailure(ReplicaMessage message) {
     try {
-      return handlers.receiveMessage(message);
+      return onMessage(message);
     } catch (Exception | AssertionError e) {
       if (!removed) {
         reportFailure(e);
@@ -235,28 +232,50 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     }
   }
 
-  private Receive<ReplicaMessage> handlers() {
-    ReceiveBuilder<ReplicaMessage> handlers =
-        newReceiveBuilder()
-            // Replication
-            .onMessage(ReplicaMessage.Ask.class, this::onRequest)
-            .onMessage(ReplicaMessage.Reply.class, this::onResponse)
-            .onMessage(WrappedLogNotice.class, this::onLogNotice)
-            .onMessage(LocalReplicas.Request.class, this::onLocalRequest)
-            .onMessage(TimePassed.class, this::onTimePassed)
-            .onMessage(UpdateView.class, this::onUpdateView)
-            .onMessage(WrappedControllerResponse.class, this::onControllerResponse)
-            .onMessage(ReportLogEnd.class, this::onReportLogEnd)
-            // Reading records
-            .onMessage(FetchResponder.ReadCompleted.class, this::onReadCompleted)
-            .onMessage(FetchResponder.RecordsSent.class, this::onRecordsSent)
-            .onMessage(AwaitRecords.class, this::onAwaitRecords)
-            .onMessage(ExpireCache.class, this::onExpireCache)
-            // Monitoring and stopping
-            .onMessage(ReplicaMessage.Describe.class, this::onDescribe)
-            .onMessage(Stop.class, this::onStop)
-            .onMessage(Remove.class, this::onRemove);
-    return maintenance.addHandlers(handlers, this::runCore).build();
+  private Behavior<ReplicaMessage> onMessage(ReplicaMessage message) {
+    return switch (message) {
+      case ReplicaMessage.Ask envelope -> onRequest(envelope);
+      case ReplicaMessage.Reply reply -> onResponse(reply);
+      case PartitionReplicaMessage local -> onLocalMessage(local);
+      case ReplicaMessage.Describe describe -> onDescribe(describe);
+      // These messages are for other actors with the same protocol, such as the quorum's members.
+      case ReplicaMessage.Local _,
+          ReplicaMessage.FromQuorumMember _,
+          ReplicaMessage.ControllerAsk _,
+          ReplicaMessage.LogEndDescribed _,
+          ReplicaMessage.Locate _,
+          ReplicaMessage.Located _ ->
+          Behaviors.unhandled();
+    };
+  }
+
+  private Behavior<ReplicaMessage> onLocalMessage(PartitionReplicaMessage message) {
+    return switch (message) {
+      // Replication
+      case WrappedLogNotice wrapped -> onLogNotice(wrapped);
+      case LocalReplicas.Request request -> onLocalRequest(request);
+      case TimePassed _ -> onTimePassed();
+      case UpdateView update -> onUpdateView(update);
+      case WrappedControllerResponse wrapped -> onControllerResponse(wrapped);
+      case ReportLogEnd request -> onReportLogEnd(request);
+
+      // Reading records
+      case FetchResponder.ReadCompleted read -> onReadCompleted(read);
+      case FetchResponder.RecordsSent sent -> onRecordsSent(sent);
+      case AwaitRecords await -> onAwaitRecords(await);
+      case ExpireCache tick -> onExpireCache(tick);
+
+      // Retention, compaction and backups
+      case LogMaintenance.CheckRetention _ -> runCore(maintenance.retentionCheck());
+      case LogMaintenance.CheckCompaction _ -> runCore(maintenance.compactionCheck());
+      case LogMaintenance.CompactionStepCompleted step -> runCore(maintenance.completeStep(step));
+      case LocalReplicas.LimitCompaction compaction -> runCore(compaction.limit());
+      case ReplicaBackups.Completed completed -> runCore(completed.input().get());
+
+      // Stopping
+      case Stop _ -> onStop();
+      case Remove _ -> onRemove();
+    };
   }
 
   // Replication: messages become inputs for the core
@@ -319,23 +338,24 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    * recovered.
    */
   private Behavior<ReplicaMessage> onLogNotice(WrappedLogNotice wrapped) {
-    if (wrapped.notice() instanceof PartitionLog.Persisted persisted) {
-      truncations.handlePersisted();
-      log.handlePersisted(persisted.state());
-      if (!timers.isTimerActive(EXPIRE_CACHE)) {
-        timers.startTimerWithFixedDelay(EXPIRE_CACHE, CACHE_CHECK_INTERVAL);
+    return switch (wrapped.notice()) {
+      case PartitionLog.Persisted persisted -> {
+        truncations.handlePersisted();
+        log.handlePersisted(persisted.state());
+        if (!timers.isTimerActive(EXPIRE_CACHE)) {
+          timers.startTimerWithFixedDelay(EXPIRE_CACHE, CACHE_CHECK_INTERVAL);
+        }
+        yield runCore(new ReplicaInput.LogPersisted(persisted.state()));
       }
-      return runCore(new ReplicaInput.LogPersisted(persisted.state()));
-    }
-    if (wrapped.notice() instanceof PartitionLog.Recovered recovered) {
-      log.handleRecovered(recovered.state());
-      node.broker().tell(new ReplicaRecovered(partition));
-      return runCore(new ReplicaInput.LogRecovered(recovered.state()));
-    }
-    throw new IllegalArgumentException("unexpected notice " + wrapped.notice());
+      case PartitionLog.Recovered recovered -> {
+        log.handleRecovered(recovered.state());
+        node.broker().tell(new ReplicaRecovered(partition));
+        yield runCore(new ReplicaInput.LogRecovered(recovered.state()));
+      }
+    };
   }
 
-  private Behavior<ReplicaMessage> onTimePassed(TimePassed tick) {
+  private Behavior<ReplicaMessage> onTimePassed() {
     deadlineTimer.markFired();
     return runCore(new ReplicaInput.TimePassed());
   }
@@ -400,24 +420,25 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   }
 
   private void execute(ReplicaEffect effect) {
-    if (effect instanceof ReplicaEffect.Persist persist) {
-      persist(persist);
-    } else if (effect instanceof ReplicaEffect.Send send) {
-      sendRequest(send);
-    } else if (effect instanceof ReplicaEffect.Respond respond) {
-      pendingRequests.respond(respond.token(), respond.response());
-    } else if (effect instanceof ReplicaEffect.ReadAndRespond read) {
-      fetchResponder.respond(read);
-    } else if (effect instanceof ReplicaEffect.KeepFetch fetch) {
-      pendingRequests.keepForPushes(fetch);
-    } else if (effect instanceof ReplicaEffect.Push push) {
-      pendingRequests.push(push);
-    } else if (effect instanceof ReplicaEffect.ProposeIsr proposal) {
-      proposeIsr(proposal);
-    } else if (effect instanceof ReplicaEffect.Maintenance work) {
-      maintenance.execute(work);
-    } else {
-      executeAuxiliary(effect);
+    switch (effect) {
+      // Replicating and maintaining the log
+      case ReplicaEffect.Persist persist -> persist(persist);
+      case ReplicaEffect.Send send -> sendRequest(send);
+      case ReplicaEffect.Respond respond ->
+          pendingRequests.respond(respond.token(), respond.response());
+      case ReplicaEffect.ReadAndRespond read -> fetchResponder.respond(read);
+      case ReplicaEffect.KeepFetch fetch -> pendingRequests.keepForPushes(fetch);
+      case ReplicaEffect.Push push -> pendingRequests.push(push);
+      case ReplicaEffect.ProposeIsr proposal -> proposeIsr(proposal);
+      case ReplicaEffect.Maintenance work -> maintenance.execute(work);
+
+      // Lookups, coordinators and monitoring
+      case ReplicaEffect.SearchAndRespond search -> fetchResponder.respond(search);
+      case ReplicaEffect.ReadStreamAndRespond read -> fetchResponder.respond(read);
+      case ReplicaEffect.Forward forward -> forwardToCoordinator(forward);
+      case ReplicaEffect.VerifyTransaction verify -> verifyTransaction(verify);
+      case ReplicaEffect.DiskIsSlow _ -> node.broker().tell(new ReplicaNotice.DiskIsSlow());
+      case ReplicaEffect.Report report -> logReport(report);
     }
   }
 
@@ -472,29 +493,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     return this;
   }
 
-  // Lookups, coordinators and monitoring
-
-  /**
-   * Executes an effect that neither replicates nor maintains the log: a lookup, a request to a
-   * coordinator, or a report.
-   */
-  private void executeAuxiliary(ReplicaEffect effect) {
-    if (effect instanceof ReplicaEffect.SearchAndRespond search) {
-      fetchResponder.respond(search);
-    } else if (effect instanceof ReplicaEffect.ReadStreamAndRespond read) {
-      fetchResponder.respond(read);
-    } else if (effect instanceof ReplicaEffect.Forward forward) {
-      forwardToCoordinator(forward);
-    } else if (effect instanceof ReplicaEffect.VerifyTransaction verify) {
-      verifyTransaction(verify);
-    } else if (effect instanceof ReplicaEffect.DiskIsSlow) {
-      node.broker().tell(new ReplicaNotice.DiskIsSlow());
-    } else if (effect instanceof ReplicaEffect.Report report) {
-      logReport(report);
-    } else {
-      throw new IllegalArgumentException("unknown effect " + effect);
-    }
-  }
+  // Coordinators and monitoring
 
   /**
    * Hands a request to the coordinator whose state this partition stores, which responds directly
@@ -551,7 +550,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   // Stopping and failing
 
-  private Behavior<ReplicaMessage> onStop(Stop stop) {
+  private Behavior<ReplicaMessage> onStop() {
     brokerKnowsOfStop = true;
     return Behaviors.stopped();
   }
@@ -560,7 +559,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    * Ends the replica's role and stops the log's actor. This actor waits for that actor to
    * terminate, so that the broker never deletes files that are still being written.
    */
-  private Behavior<ReplicaMessage> onRemove(Remove remove) {
+  private Behavior<ReplicaMessage> onRemove() {
     if (!removed) {
       removed = true;
       wasAheadOfLeader = core.isAheadOfLeader();

@@ -43,7 +43,7 @@ public interface ReplicaBackups {
    *
    * @param input returns the input for the replica's core, and is called inside the actor
    */
-  record Completed(Supplier<ReplicaInput> input) implements ReplicaMessage.Local {}
+  record Completed(Supplier<ReplicaInput> input) implements PartitionReplicaMessage {}
 
   /**
    * Starts a {@link ReplicaEffect.UploadTask} or a {@link ReplicaEffect.ReadBackup}. The result
