@@ -73,23 +73,20 @@ public final class GroupCoordinator
   @Override
   public void load(GroupRecord record) {
     memberReader.read(record).ifPresent(this::restore);
-    if (record instanceof GroupRecord.OffsetsDeleted deleted) {
-      administration.apply(deleted);
-    } else if (record instanceof GroupRecord.OffsetsCommitted offsets) {
-      groups.load(offsets);
-    } else if (record instanceof GroupRecord.OffsetsPending pending) {
-      transactions.load(pending);
-    } else if (record instanceof GroupRecord.GroupIdle idle) {
-      groups.load(idle);
-    } else if (record instanceof GroupRecord.GroupExpired expired) {
-      groups.load(expired);
-      principalLimits.load(expired);
-    } else if (record instanceof GroupRecord.GroupOwned owned) {
-      principalLimits.load(owned);
-    } else if (!(record instanceof GroupRecord.CoordinatorStarted
-        || record instanceof GroupRecord.GroupChanged
-        || record instanceof GroupRecord.MembersChanged)) {
-      throw new IllegalArgumentException("unknown record " + record);
+    switch (record) {
+      case GroupRecord.OffsetsDeleted deleted -> administration.apply(deleted);
+      case GroupRecord.OffsetsCommitted offsets -> groups.load(offsets);
+      case GroupRecord.OffsetsPending pending -> transactions.load(pending);
+      case GroupRecord.GroupIdle idle -> groups.load(idle);
+      case GroupRecord.GroupExpired expired -> {
+        groups.load(expired);
+        principalLimits.load(expired);
+      }
+      case GroupRecord.GroupOwned owned -> principalLimits.load(owned);
+      case GroupRecord.GroupChanged _, GroupRecord.MembersChanged _ -> {
+        // The member reader has handled them above.
+      }
+      case GroupRecord.CoordinatorStarted _ -> {}
     }
   }
 
@@ -111,37 +108,39 @@ public final class GroupCoordinator
     GroupResponse rejection = GroupRequestRules.validateGroupId(request);
     if (rejection != null) {
       respond.accept(rejection);
-    } else if (request instanceof GroupRequest.WithPrincipal authenticated) {
-      principalLimits.handleRequest(
-          authenticated, respond, () -> on(authenticated.request(), respond, nowNanos));
-    } else if (request instanceof GroupRequest.JoinGroup join) {
-      classic.handleJoin(join, respond, nowNanos);
-    } else if (request instanceof GroupRequest.SyncGroup sync) {
-      classic.handleSync(sync, respond, nowNanos);
-    } else if (request instanceof GroupRequest.ClassicHeartbeat heartbeat) {
-      respond.accept(classic.handleHeartbeat(heartbeat, nowNanos));
-    } else if (request instanceof GroupRequest.ReserveMemberId reservation) {
-      respond.accept(classic.reserveMemberId(reservation));
-    } else if (request instanceof GroupRequest.RemoveMember removal) {
-      respond.accept(classic.handleRemoveMember(removal, nowNanos));
-    } else if (request instanceof GroupRequest.ConsumerHeartbeat heartbeat) {
-      respond.accept(consumers.handleHeartbeat(heartbeat, nowNanos));
-    } else if (request instanceof GroupRequest.PatternMatched matched) {
-      respond.accept(consumers.handlePatternMatched(matched));
-    } else if (request instanceof GroupRequest.DescribeGroup) {
-      respond.accept(administration.describe(request.groupId()));
-    } else if (request instanceof GroupRequest.DeleteGroup) {
-      respond.accept(administration.delete(request.groupId()));
-    } else if (request instanceof GroupRequest.DeleteOffsets deletion) {
-      respond.accept(administration.deleteOffsets(deletion));
-    } else if (request instanceof GroupRequest.CommitInTransaction commit) {
-      transactions.handleCommit(commit, respond);
-    } else if (request instanceof GroupRequest.WriteMarker marker) {
-      respond.accept(transactions.handleMarker(marker.request()));
-    } else if (request instanceof GroupRequest.DescribeProducers) {
-      respond.accept(transactions.describeProducers());
-    } else {
-      respond.accept(groups.handleRequest(request, nowNanos));
+      return;
+    }
+    switch (request) {
+      case GroupRequest.WithPrincipal authenticated ->
+          principalLimits.handleRequest(
+              authenticated, respond, () -> on(authenticated.request(), respond, nowNanos));
+      case GroupRequest.JoinGroup join -> classic.handleJoin(join, respond, nowNanos);
+      case GroupRequest.SyncGroup sync -> classic.handleSync(sync, respond, nowNanos);
+      case GroupRequest.ClassicHeartbeat heartbeat ->
+          respond.accept(classic.handleHeartbeat(heartbeat, nowNanos));
+      case GroupRequest.ReserveMemberId reservation ->
+          respond.accept(classic.reserveMemberId(reservation));
+      case GroupRequest.RemoveMember removal ->
+          respond.accept(classic.handleRemoveMember(removal, nowNanos));
+      case GroupRequest.ConsumerHeartbeat heartbeat ->
+          respond.accept(consumers.handleHeartbeat(heartbeat, nowNanos));
+      case GroupRequest.PatternMatched matched ->
+          respond.accept(consumers.handlePatternMatched(matched));
+      case GroupRequest.DescribeGroup _ ->
+          respond.accept(administration.describe(request.groupId()));
+      case GroupRequest.DeleteGroup _ -> respond.accept(administration.delete(request.groupId()));
+      case GroupRequest.DeleteOffsets deletion ->
+          respond.accept(administration.deleteOffsets(deletion));
+      case GroupRequest.CommitInTransaction commit -> transactions.handleCommit(commit, respond);
+      case GroupRequest.WriteMarker marker ->
+          respond.accept(transactions.handleMarker(marker.request()));
+      case GroupRequest.DescribeProducers _ -> respond.accept(transactions.describeProducers());
+      case GroupRequest.Heartbeat _,
+          GroupRequest.Leave _,
+          GroupRequest.CommitOffsets _,
+          GroupRequest.FetchOffsets _,
+          GroupRequest.ListGroups _ ->
+          respond.accept(groups.handleRequest(request, nowNanos));
     }
   }
 
