@@ -16,7 +16,9 @@ import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.ForwardedRequest;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.protocol.replica.SessionResponse;
+import io.tidemark.internal.protocol.replica.TransactionResponse;
 import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.wire.ReplicaMessage;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
@@ -49,6 +51,8 @@ class DispatchTest {
           SessionResponse.class,
           BackupRequest.class,
           BackupResponse.class,
+          TransactionResponse.class,
+          ReplicaMessage.FromQuorumMember.class,
           ReplicaEffect.Maintenance.class,
           ReplicaInput.Maintenance.class);
 
@@ -63,10 +67,6 @@ class DispatchTest {
 
   private static final List<Exemption> EXEMPTIONS =
       List.of(
-          new Exemption(
-              "ActiveController ControllerRequest",
-              "refused: ControllerReplicaCore gives them to the quorum, or to the backups",
-              "RunBackupTask AddVoter ConfirmMetadataOffset DescribeQuorum RemoveVoter ResignController"),
           new Exemption(
               "BrokerLifecycle ControllerResponse",
               "the others are errors, or answer no request of a broker's lifecycle",
@@ -169,10 +169,6 @@ class DispatchTest {
               "they change no members; GroupCoordinator loads them",
               "CoordinatorStarted GroupIdle GroupOwned OffsetsCommitted OffsetsDeleted OffsetsPending"),
           new Exemption(
-              "GroupCoordinator GroupRequest",
-              "GroupRegistry gets the others",
-              "CommitOffsets FetchOffsets Heartbeat Leave ListGroups"),
-          new Exemption(
               "GroupRegistry GroupRequest",
               "refused: GroupCoordinator handles the others",
               "ClassicHeartbeat CommitInTransaction DeleteGroup DeleteOffsets DescribeGroup"
@@ -214,31 +210,20 @@ class DispatchTest {
                   + " ForwardedRequest ListOffsetsRequest OffsetsForLeaderEpochRequest WriteMarkerRequest"
                   + " ConfirmEpochRequest FetchProducersRequest PushHighWatermarkRequest WakeFollowerRequest"),
           new Exemption(
-              "PartitionLeaderRole ReplicaRequest",
-              "ReplicaCore answers the first four, and partitions have no snapshots",
-              "CompactRequest ConfirmEpochRequest ReadStreamRequest WakeFollowerRequest FetchSnapshotRequest"),
-          new Exemption(
               "PartitionFollowerRole ReplicaResponse",
               "a follower does not request them",
               "BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse FetchSnapshotResponse"
                   + " ListOffsetsResponse ProduceResponse PushHighWatermarkResponse ReadStreamResponse SessionResponse"
-                  + " Accepted Described Failed ConfirmEpochResponse WakeFollowerResponse"),
+                  + " TransactionResponse ConfirmEpochResponse WakeFollowerResponse"),
           new Exemption(
               "ReplicaRole ReplicaResponse",
-              "no role requests them, except for the last three, which it checks as TransactionResponse",
+              "no role requests them",
               "BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse FetchSnapshotResponse"
-                  + " ListOffsetsResponse ProduceResponse PushHighWatermarkResponse ReadStreamResponse SessionResponse"
-                  + " Accepted Described Failed"),
+                  + " ListOffsetsResponse ProduceResponse PushHighWatermarkResponse ReadStreamResponse SessionResponse"),
           new Exemption(
               "PartitionLog LogEvent",
               "no others free space on the disk",
               "CompactionRecorded CompactionStarted LeaderEpochStarted LogTruncated ProducersAged ProducersLearned VoteRecorded VotersRecorded"),
-          new Exemption(
-              "QuorumCore ReplicaResponse",
-              "refused: members do not ask for them",
-              "Accepted BackupResponse CompactResponse DeleteRecordsResponse DescribeProducersResponse Described Failed"
-                  + " ListOffsetsResponse ProduceResponse ReadStreamResponse SessionResponse"
-                  + " FetchProducersResponse PushHighWatermarkResponse WakeFollowerResponse"),
           new Exemption(
               "ControllerReplicaCore ControllerRequest",
               "the controller decides the others",
@@ -273,7 +258,7 @@ class DispatchTest {
           new Exemption(
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",
-              "Accepted BackupResponse CompactResponse DescribeProducersResponse Described Failed FetchSnapshotResponse"
+              "BackupResponse CompactResponse DescribeProducersResponse FetchSnapshotResponse TransactionResponse"
                   + " OffsetsForLeaderEpochResponse ProduceResponse ReadStreamResponse SessionResponse"
                   + " ConfirmEpochResponse FetchProducersResponse PushHighWatermarkResponse WakeFollowerResponse"),
           new Exemption(
