@@ -149,10 +149,11 @@ final class MachineRequestSender {
 
   /**
    * Returns the state machine's partition, or −1 if the topic's partition count differs from the
-   * declared one. The session then fails the request with {@code INVALID_PARTITIONS}.
+   * one that the application has named. The session then fails the request with {@code
+   * INVALID_PARTITIONS}.
    */
   private int partitionFor(String machineId, int partitionCount) {
-    if (declaredTopic != null && declaredTopic.partitions() != partitionCount) {
+    if (declaredTopic != null && !declaredTopic.partitions().accepts(partitionCount)) {
       partitionCountConflict = declaredTopic.describeConflict(partitionCount);
       return -1;
     }

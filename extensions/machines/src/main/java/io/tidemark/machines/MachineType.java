@@ -1,6 +1,7 @@
 package io.tidemark.machines;
 
 import akka.annotation.ApiMayChange;
+import io.tidemark.cluster.internal.hosting.PartitionCount;
 import io.tidemark.internal.controller.topic.NewPartitions;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.machines.internal.MachineTypeAccess;
@@ -49,8 +50,14 @@ import java.util.function.Predicate;
  */
 @ApiMayChange
 public final class MachineType<E, S> {
-  /** The number of partitions of a state machine type or map that does not choose its own. */
+  /**
+   * The number of partitions with which the topic of a state machine type or map is created, unless
+   * the application names a number. An existing topic keeps the number that it has.
+   */
   public static final int DEFAULT_PARTITIONS = 1;
+
+  /** The number of partitions with which the topic of the built-in type for locks is created. */
+  private static final int DEFAULT_LOCK_PARTITIONS = 3;
 
   private static final int MAX_NAME_LENGTH = 200;
 
@@ -60,7 +67,7 @@ public final class MachineType<E, S> {
   }
 
   /** The settings of the type's topic. */
-  record Storage(int partitions, Duration eventRetention) {}
+  record Storage(PartitionCount partitions, Duration eventRetention) {}
 
   private final String name;
   private final S emptyState;
@@ -102,7 +109,12 @@ public final class MachineType<E, S> {
         Objects.requireNonNull(emptyState, "empty"),
         HandlerRegistry.none(),
         MachineSettings.DEFAULT,
-        new Storage(DEFAULT_PARTITIONS, Duration.ZERO));
+        new Storage(defaultPartitionsOf(name), Duration.ZERO));
+  }
+
+  private static PartitionCount defaultPartitionsOf(String name) {
+    boolean isLocks = TopicName.LOCKS.equals(TopicName.MACHINES + name);
+    return new PartitionCount.Default(isLocks ? DEFAULT_LOCK_PARTITIONS : DEFAULT_PARTITIONS);
   }
 
   /**
@@ -166,9 +178,11 @@ public final class MachineType<E, S> {
    * appends.
    *
    * <p>The number is fixed when the type first starts in a cluster. If you change it later, {@link
-   * Machines#init} throws or, if the node has not yet joined the cluster, its requests fail.
+   * Machines#init} throws or, if the node has not yet joined the cluster, its requests fail. A type
+   * that does not call this method uses the number that its topic has, and creates a missing topic
+   * with {@link #DEFAULT_PARTITIONS}.
    *
-   * @param partitions from 1 to 1,000; the default is 1
+   * @param partitions from 1 to 1,000
    * @throws IllegalArgumentException if the number is out of range
    */
   public MachineType<E, S> withPartitions(int partitions) {
@@ -178,7 +192,7 @@ public final class MachineType<E, S> {
           "machine type '%s': partitions = %s; allowed: up to %s"
               .formatted(name, partitions, NewPartitions.MAX_PARTITIONS));
     }
-    return with(new Storage(partitions, storage.eventRetention()));
+    return with(new Storage(new PartitionCount.Named(partitions), storage.eventRetention()));
   }
 
   /**
@@ -305,6 +319,22 @@ public final class MachineType<E, S> {
 
   Storage storage() {
     return storage;
+  }
+
+  /**
+   * Returns whether both types stem from one definition, and only one of them names a number of
+   * partitions. That is the case if an application opens a map both with and without a number.
+   */
+  boolean differsOnlyInNamingPartitions(MachineType<?, ?> other) {
+    return namesPartitions() != other.namesPartitions()
+        && emptyState.equals(other.emptyState)
+        && handlers.equals(other.handlers)
+        && settings.equals(other.settings)
+        && storage.eventRetention().equals(other.storage.eventRetention());
+  }
+
+  private boolean namesPartitions() {
+    return storage.partitions() instanceof PartitionCount.Named;
   }
 
   /** Creates the adapter through which the runtime runs this type's handlers and codecs. */

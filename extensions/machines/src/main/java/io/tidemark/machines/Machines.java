@@ -73,7 +73,8 @@ public final class Machines implements Extension {
     return new Machines(system, standbys, standbys::client, null);
   }
 
-  private record StartedType(MachineType<?, ?> type, MachineSet<?, ?> set) {}
+  private record StartedType(
+      MachineType<?, ?> type, MachineTypeLogic<?> logic, MachineSet<?, ?> set) {}
 
   private final ActorSystem<?> system;
 
@@ -171,18 +172,22 @@ public final class Machines implements Extension {
    *     set
    * @throws IllegalArgumentException if another type with the same name was started here, a
    *     declared class or the empty state cannot be serialized, a schema change does not match its
-   *     class, or the {@linkplain MachineType#withPartitions number of partitions} has changed
+   *     class, or the type names another {@linkplain MachineType#withPartitions number of
+   *     partitions} than its topic has
    */
   @SuppressWarnings("unchecked") // The stored set was created for this same type.
   public synchronized <E, S> MachineSet<E, S> init(MachineType<E, S> type) {
-    StartedType existing =
-        startedTypes.computeIfAbsent(type.name(), name -> new StartedType(type, startType(type)));
-    if (!existing.type().equals(type)) {
+    StartedType existing = startedTypes.computeIfAbsent(type.name(), name -> startType(type));
+    if (existing.type().equals(type)) {
+      return (MachineSet<E, S>) existing.set();
+    }
+    if (!existing.type().differsOnlyInNamingPartitions(type)) {
       throw new IllegalArgumentException(
           "another machine type with the name '%s' was started here; keep the type in a constant"
               .formatted(type.name()));
     }
-    return (MachineSet<E, S>) existing.set();
+    // A separate set checks this type's own number of partitions.
+    return createSet(type, existing.logic());
   }
 
   /**
@@ -211,30 +216,36 @@ public final class Machines implements Extension {
   /**
    * Creates the client for a type and, on a node, declares its topic and hosts its state machines.
    */
-  private <E, S> MachineSet<E, S> startType(MachineType<E, S> type) {
-    MachineTypeLogic<S> logic = applySkipSetting(type).createLogic(bindings);
-    if (standbys == null) {
-      return new MachineSet<>(system, logic, clientForTopic.apply(type.topic()), null, timeout);
+  private StartedType startType(MachineType<?, ?> type) {
+    MachineTypeLogic<?> logic = applySkipSetting(type).createLogic(bindings);
+    if (standbys != null) {
+      NodeStart nodeStart = standbys.nodeStart();
+      standbys.host(
+          declareTopic(type, logic),
+          ApplicationDispatcher.ID,
+          host -> new MachineHost<>(logic, host, UUID.randomUUID(), crashGuard, nodeStart));
     }
-    TopicDeclaration declaredTopic =
-        new TopicDeclaration(
-            type.topic(),
-            type.storage().partitions(),
-            Map.of(
-                TopicConfig.DELETE_RETENTION,
-                String.valueOf(TOMBSTONE_RETENTION.toMillis()),
-                TopicConfig.MAX_COMPACTION_LAG,
-                String.valueOf(MAX_COMPACTION_LAG.toMillis())),
-            new DeclaredRetention(
-                logic.settings().version(),
-                type.storage().eventRetention().toMillis(),
-                logic.settings().idempotencyMs()));
-    NodeStart nodeStart = standbys.nodeStart();
-    standbys.host(
-        declaredTopic,
-        ApplicationDispatcher.ID,
-        host -> new MachineHost<>(logic, host, UUID.randomUUID(), crashGuard, nodeStart));
+    return new StartedType(type, logic, createSet(type, logic));
+  }
+
+  private <E, S> MachineSet<E, S> createSet(MachineType<E, S> type, MachineTypeLogic<?> logic) {
+    TopicDeclaration declaredTopic = standbys == null ? null : declareTopic(type, logic);
     return new MachineSet<>(
         system, logic, clientForTopic.apply(type.topic()), declaredTopic, timeout);
+  }
+
+  private static TopicDeclaration declareTopic(MachineType<?, ?> type, MachineTypeLogic<?> logic) {
+    return new TopicDeclaration(
+        type.topic(),
+        type.storage().partitions(),
+        Map.of(
+            TopicConfig.DELETE_RETENTION,
+            String.valueOf(TOMBSTONE_RETENTION.toMillis()),
+            TopicConfig.MAX_COMPACTION_LAG,
+            String.valueOf(MAX_COMPACTION_LAG.toMillis())),
+        new DeclaredRetention(
+            logic.settings().version(),
+            type.storage().eventRetention().toMillis(),
+            logic.settings().idempotencyMs()));
   }
 }

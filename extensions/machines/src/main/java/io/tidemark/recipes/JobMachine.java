@@ -160,8 +160,7 @@ final class JobMachine {
                     "the run of job '%s' that was due at %s has not finished"
                         .formatted(effects.machineId(), plan.due()));
               })
-          .onEvent(Planned.class, (plan, planned) -> planned.plan())
-          .withPartitions(1);
+          .onEvent(Planned.class, (plan, planned) -> planned.plan());
 
   private JobMachine() {}
 

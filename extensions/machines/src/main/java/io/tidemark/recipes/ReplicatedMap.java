@@ -60,15 +60,15 @@ public final class ReplicatedMap<V> {
   }
 
   /**
-   * Starts a map with one partition, whose values are stored as JSON under the same strict rules as
-   * the classes of a {@link MachineType}. Call it on every node during startup.
+   * Starts a map whose values are stored as JSON under the same strict rules as the classes of a
+   * {@link MachineType}. Call it on every node during startup. A new map gets one partition, and an
+   * existing map keeps the number of partitions that it has.
    *
    * @param name 1 to 196 ASCII letters, digits, dots, underscores or hyphens. The map's topic is
    *     {@code __machines.map.NAME}
    * @param valueClass the class of the values
    * @param changes the schema changes of the values' classes, oldest first
-   * @throws IllegalArgumentException if the name is invalid, or the map exists with another number
-   *     of partitions
+   * @throws IllegalArgumentException if the name is invalid
    */
   public static <V> ReplicatedMap<V> of(
       Machines machines, String name, Class<V> valueClass, SchemaChange... changes) {
@@ -85,7 +85,8 @@ public final class ReplicatedMap<V> {
       Class<V> valueClass,
       List<? extends ValueConverter<?, ?>> converters,
       SchemaChange... changes) {
-    return of(machines, name, MachineType.DEFAULT_PARTITIONS, valueClass, converters, changes);
+    StrictJsonSerializer<V> json = StrictJsonSerializer.of(valueClass, converters, changes);
+    return start(machines, MapMachine.type(Objects.requireNonNull(name, "name")), json, json);
   }
 
   /**
@@ -93,6 +94,7 @@ public final class ReplicatedMap<V> {
    * partitions.
    *
    * @param partitions from 1 to 1,000; fixed when the map first starts in a cluster
+   * @throws IllegalArgumentException if the map is known to have another number of partitions
    */
   public static <V> ReplicatedMap<V> of(
       Machines machines,
@@ -119,6 +121,14 @@ public final class ReplicatedMap<V> {
       Deserializer<V> deserializer) {
     MachineType<?, MapMachine.Stored> type =
         MapMachine.type(Objects.requireNonNull(name, "name"), partitions);
+    return start(machines, type, serializer, deserializer);
+  }
+
+  private static <V> ReplicatedMap<V> start(
+      Machines machines,
+      MachineType<?, MapMachine.Stored> type,
+      Serializer<V> serializer,
+      Deserializer<V> deserializer) {
     return new ReplicatedMap<>(machines.init(type), type.topic(), serializer, deserializer);
   }
 

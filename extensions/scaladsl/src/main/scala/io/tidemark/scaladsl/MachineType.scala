@@ -51,7 +51,10 @@ final class MachineType[E, S] private (val asJava: machines.MachineType[E, S]) {
   def withList(name: String)(condition: S => Boolean): MachineType[E, S] =
     new MachineType(asJava.withList(name, (state: S) => condition(state)))
 
-  /** Sets the number of partitions over which the state machines are distributed. */
+  /**
+   * Sets the number of partitions over which the state machines are distributed. Without it, the
+   * type uses the number that its topic has, and creates a missing topic with one partition.
+   */
   def withPartitions(partitions: Int): MachineType[E, S] = new MachineType(asJava.withPartitions(partitions))
 
   /** Sets how long events are kept for readers of the type's topic. */

@@ -146,7 +146,6 @@ public final class LockMachine {
 
   public static final MachineType<Event, Queue> TYPE =
       MachineType.<Event, Queue>of("locks", Queue.FREE)
-          .withPartitions(3)
           .onCommand(Acquire.class, LockMachine::handleAcquire)
           .onCommand(
               Release.class,

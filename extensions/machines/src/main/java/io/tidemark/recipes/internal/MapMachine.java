@@ -61,9 +61,15 @@ public final class MapMachine {
    * Returns the map's state machine type. Types are cached because an application may open a map
    * twice, and a node rejects a second type instance with the same name.
    */
+  public static MachineType<Event, Stored> type(String mapName) {
+    return TYPES.computeIfAbsent("default " + mapName, key -> createType(mapName));
+  }
+
+  /** Like {@link #type(String)}, for a map that names its number of partitions. */
   public static MachineType<Event, Stored> type(String mapName, int partitions) {
+    MachineType<Event, Stored> type = type(mapName);
     return TYPES.computeIfAbsent(
-        partitions + " " + mapName, key -> createType(mapName).withPartitions(partitions));
+        partitions + " " + mapName, key -> type.withPartitions(partitions));
   }
 
   private static MachineType<Event, Stored> createType(String mapName) {

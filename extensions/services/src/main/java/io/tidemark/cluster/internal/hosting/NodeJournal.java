@@ -156,10 +156,12 @@ public final class NodeJournal implements JournalPartitions {
    * does not exist.
    */
   void startHosting() {
+    // A replica must be served even if this node's settings name a wrong number. Only the node's
+    // own requests fail then.
     standbys.host(
         new TopicDeclaration(
             journal.topic(),
-            partitions().isEmpty() ? journal.partitions() : partitions().size(),
+            new PartitionCount.Default(journal.partitions()),
             TOPIC_DEFAULTS,
             DeclaredRetention.NONE),
         "tidemark.dispatcher",
@@ -296,7 +298,7 @@ public final class NodeJournal implements JournalPartitions {
   }
 
   private String describePartitionCountMismatch() {
-    return "the journal's settings have partitions = %s, but its topic %s has %s. That number is final once the topic exists, so correct the setting"
+    return "the journal's settings have partitions = %s, but its topic %s has %s. That number is final once the topic exists, so correct or remove the setting"
         .formatted(journal.partitions(), journal.topic(), partitions().size());
   }
 

@@ -14,21 +14,24 @@ import java.util.Optional;
  * @param defaults the topic configuration to use if the topic has to be created
  */
 public record TopicDeclaration(
-    String topic, int partitions, Map<String, String> defaults, DeclaredRetention retention) {
+    String topic,
+    PartitionCount partitions,
+    Map<String, String> defaults,
+    DeclaredRetention retention) {
   /** Returns the error message for an existing topic with a different number of partitions. */
   public String describeConflict(int actualPartitions) {
-    return "this code declares %s partitions, but topic '%s' has %s. Their number decides where each state is, and cannot change. Declare %s, or use a new name"
-        .formatted(partitions, topic, actualPartitions, actualPartitions);
+    return "this code declares %s partitions, but topic '%s' has %s. Their number decides where each state is, and cannot change. Declare %s or no number, or use a new name"
+        .formatted(partitions.forNewTopic(), topic, actualPartitions, actualPartitions);
   }
 
   /**
-   * Returns an error message if the topic exists with a different number of partitions than
-   * declared.
+   * Returns an error message if the topic exists with a different number of partitions than the
+   * application has named.
    */
   Optional<String> findConflict(MetadataImage image) {
     return Optional.ofNullable(image.topicsByName().get(topic))
         .map(TopicImage::partitions)
-        .filter(it -> it != partitions)
+        .filter(it -> !partitions.accepts(it))
         .map(this::describeConflict);
   }
 }

@@ -71,7 +71,7 @@ final class TopicDeclarationSender {
           new CreateTopic(
               UUID.randomUUID(),
               declaration.topic(),
-              declaration.partitions(),
+              declaration.partitions().forNewTopic(),
               replicationFactor,
               declaration.defaults());
       // Send from another thread, because the broker's actor may run on the sender's thread and
