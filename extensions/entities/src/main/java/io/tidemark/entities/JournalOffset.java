@@ -37,15 +37,22 @@ public final class JournalOffset extends Offset {
    *     cover all requested slices
    */
   static JournalOffset startOf(Offset requested, JournalTopic journal, int minSlice, int maxSlice) {
-    if (requested.equals(Offset.noOffset())) {
-      return new JournalOffset(QueryPosition.beginning(journal, minSlice, maxSlice));
+    requireUsable(requested, minSlice, maxSlice);
+    if (requested instanceof JournalOffset journalOffset) {
+      return new JournalOffset(journalOffset.position.narrowedTo(journal, minSlice, maxSlice));
     }
-    if (!(requested instanceof JournalOffset journalOffset)) {
+    return new JournalOffset(QueryPosition.beginning(journal, minSlice, maxSlice));
+  }
+
+  /** Makes those checks of {@link #startOf} that need no number of partitions. */
+  static void requireUsable(Offset requested, int minSlice, int maxSlice) {
+    if (requested instanceof JournalOffset journalOffset) {
+      journalOffset.position.requireSlices(minSlice, maxSlice);
+    } else if (!requested.equals(Offset.noOffset())) {
       throw new IllegalArgumentException(
           "%s is an offset of another journal. Start with NoOffset, or give the projection a new name"
               .formatted(requested));
     }
-    return new JournalOffset(journalOffset.position.narrowedTo(journal, minSlice, maxSlice));
   }
 
   static JournalOffset fromBytes(ByteBuffer bytes) {

@@ -16,8 +16,10 @@ import io.tidemark.entities.internal.journal.JournalShardTypes;
  * JournalSharding.init(system, Entity.of(Cart.TYPE, entity -> new Cart(entity.getEntityId())));
  * }</pre>
  *
- * <p>Each partition of the journal is a shard, with the behavior and the guarantees of {@link
- * io.tidemark.cluster.PartitionSharding}.
+ * <p>Each shard is a range of slices, and follows the leader of the partition that stores them,
+ * with the behavior and the guarantees of {@link io.tidemark.cluster.PartitionSharding}. There are
+ * 16 shards, or as many as the application has set in {@code tidemark.entities.partitions}. All
+ * members must have the same number of shards.
  */
 @ApiMayChange
 public final class JournalSharding {

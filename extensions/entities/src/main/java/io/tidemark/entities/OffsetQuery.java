@@ -5,6 +5,7 @@ import akka.persistence.query.Offset;
 import akka.persistence.query.TimestampOffset;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.query.JournalSources;
 import io.tidemark.entities.internal.query.QueryStartTime;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.ScanResult;
@@ -47,9 +48,18 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
    * @param converterFactory creates a converter for each materialization
    */
   <T> Source<T, NotUsed> source(Supplier<RecordConverter<T>> converterFactory) {
-    return startTimeOf(startOffset)
-        .map(time -> sourceFromTime(time, converterFactory))
-        .orElseGet(() -> sourceFromOffset(startOf(startOffset), converterFactory));
+    Optional<QueryStartTime> startTime = startTimeOf(startOffset);
+    if (startTime.isEmpty()) {
+      // The caller learns of an unusable offset at once, even if the stream has to be deferred.
+      JournalOffset.requireUsable(startOffset, filter.minSlice(), filter.maxSlice());
+    }
+    return new JournalSources(stores)
+        .withKnownPartitions(
+            mode,
+            () ->
+                startTime
+                    .map(time -> sourceFromTime(time, converterFactory))
+                    .orElseGet(() -> sourceFromOffset(startOf(startOffset), converterFactory)));
   }
 
   /** Returns the point in time at which the query starts, if the offset is a plain timestamp. */
@@ -63,7 +73,8 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
   }
 
   private JournalOffset startOf(Offset offset) {
-    return JournalOffset.startOf(offset, stores.journal(), filter.minSlice(), filter.maxSlice());
+    return JournalOffset.startOf(
+        offset, stores.requireJournal(), filter.minSlice(), filter.maxSlice());
   }
 
   /**

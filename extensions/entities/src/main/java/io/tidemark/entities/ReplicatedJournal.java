@@ -128,7 +128,7 @@ public final class ReplicatedJournal {
 
   private Stream<NodeJournal> otherJournals() {
     return Services.of(Node.of(system)).journals().all().stream()
-        .filter(it -> searchesOtherJournals && !it.journal().equals(stores.journal()));
+        .filter(it -> searchesOtherJournals && !it.journal().topic().equals(stores.topic()));
   }
 
   /**

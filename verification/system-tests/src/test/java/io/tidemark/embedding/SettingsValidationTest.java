@@ -108,7 +108,9 @@ class SettingsValidationTest {
 
   @Test
   void persistence_plugins_with_conflicting_partition_counts_or_journal_names_are_rejected() {
-    Config partitions = configWith("copy = ${tidemark.entities.journal} { partitions = 1 }");
+    Config partitions =
+        configWith(
+            "tidemark.entities.partitions = 16, copy = ${tidemark.entities.journal} { partitions = 1 }");
     Config adapters = configWith("copy = ${tidemark.entities.query} { journal-name = other }");
 
     assertThatThrownBy(() -> Tidemark.checkSettings(partitions))

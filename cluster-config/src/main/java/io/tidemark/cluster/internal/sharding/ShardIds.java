@@ -13,6 +13,7 @@ public record ShardIds(String suffix) {
   /** The IDs of a type with one actor for each partition, such as {@code 3}. */
   public static final ShardIds PER_PARTITION = new ShardIds("");
 
+  private static final String BY_SLICE = "-by-slice";
   private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,8}");
 
   /**
@@ -25,7 +26,21 @@ public record ShardIds(String suffix) {
 
   /** Returns the IDs of a type whose entities belong to the partitions of their journal slices. */
   public static ShardIds bySlice(int partitionCount) {
-    return new ShardIds("-of-" + partitionCount + "-by-slice");
+    return new ShardIds("-of-" + partitionCount + BY_SLICE);
+  }
+
+  /** Returns whether each shard is a range of a journal's slices. */
+  public boolean isBySlice() {
+    return suffix.endsWith(BY_SLICE);
+  }
+
+  /**
+   * Returns the partition whose leader a shard follows, which is the shard's own number unless a
+   * journal has fewer partitions than shards. A range of slices then follows the partition that
+   * stores its middle.
+   */
+  public int followedPartition(int shard, int shardCount, int partitionCount) {
+    return isBySlice() ? (2 * shard + 1) * partitionCount / (2 * shardCount) : shard;
   }
 
   public String of(int partition) {

@@ -100,7 +100,7 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
             shards,
             hosts,
             asJava(inProgress),
-            partition -> mayMove ? topic.nodesOf(partition) : PartitionNodes.UNKNOWN,
+            shard -> mayMove ? nodesToFollow(shard) : PartitionNodes.UNKNOWN,
             System.nanoTime());
     if (placement.mayStartShards(shards.keySet())) {
       pendingAllocations.forEach(
@@ -115,10 +115,14 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
     if (available.isEmpty()) {
       return regions.iterator().next();
     }
-    int partition = shardIds.partitionOf(shardId).orElseThrow();
-    String node =
-        ShardPlacement.chooseNode(partition, topic.nodesOf(partition), available.keySet());
+    int shard = shardIds.partitionOf(shardId).orElseThrow();
+    String node = ShardPlacement.chooseNode(shard, nodesToFollow(shard), available.keySet());
     return Objects.requireNonNull(available.get(node));
+  }
+
+  private PartitionNodes nodesToFollow(int shard) {
+    return topic.nodesOf(
+        shardIds.followedPartition(shard, topic.declaredPartitions(), topic.currentPartitions()));
   }
 
   /** Returns the regions of the members that are reachable and are not leaving, by node. */
@@ -198,7 +202,8 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
     if (partitionCount != reportedPartitionCount) {
       reportedPartitionCount = partitionCount;
       if (partitionCount != topic.declaredPartitions()
-          && !shardIds.equals(ShardIds.PER_PARTITION)) {
+          && !shardIds.equals(ShardIds.PER_PARTITION)
+          && !shardIds.isBySlice()) {
         LOG.error(
             "The topic '{}' has {} partitions, but PartitionSharding was given {}. The entities of"
                 + " the type '{}' keep working, but no longer run where their keys' records are."

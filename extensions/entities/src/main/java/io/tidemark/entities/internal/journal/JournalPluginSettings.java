@@ -1,9 +1,13 @@
 package io.tidemark.entities.internal.journal;
 
 import com.typesafe.config.Config;
+import io.tidemark.cluster.internal.hosting.PartitionCount;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.settings.SettingsReader;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 
 /**
  * The settings of one of the replicated journal's plugins: the journal, snapshot store, durable
@@ -15,16 +19,18 @@ import io.tidemark.internal.settings.SettingsReader;
  * <p>Invariant: the setting {@code journal-name} alone decides where a plugin's data is stored.
  * Nothing is derived from the plugin's ID or from the settings beside it.
  *
- * @param journal the topic of the journal that the plugin names
+ * @param topic the topic of the journal that the plugin names
  * @param writePluginId the ID of the journal plugin whose event adapters apply to events that are
  *     read through this plugin
  */
-public record JournalPluginSettings(JournalTopic journal, String writePluginId) {
+public record JournalPluginSettings(String topic, PartitionCount partitions, String writePluginId) {
   static final String DEFAULT_PLUGIN = "tidemark.entities.journal";
   static final String JOURNAL_NAME = "journal-name";
   static final String WRITE_PLUGIN = "write-plugin";
 
   private static final String DEFAULT_JOURNAL = "default";
+  private static final String PLUGIN_PACKAGE = "io.tidemark.entities.";
+  private static final String SHARED_PARTITIONS = "tidemark.entities.partitions";
 
   /**
    * Reads the settings that Akka has passed to a plugin. An entity or a query can supply these at
@@ -47,15 +53,46 @@ public record JournalPluginSettings(JournalTopic journal, String writePluginId) 
               .formatted(pluginId, JOURNAL_NAME, DEFAULT_PLUGIN));
     }
     SettingsReader reader = new SettingsReader(config);
-    String partitionsPath = pluginId + ".partitions";
-    if (!config.hasPath(partitionsPath)) {
-      partitionsPath = "tidemark.entities.partitions";
-    }
-    JournalTopic journal =
-        new JournalTopic(
-            topicOf(reader, pluginId + "." + JOURNAL_NAME),
-            reader.getInt(partitionsPath, 1, JournalTopic.MAX_PARTITIONS));
-    return new JournalPluginSettings(journal, writePluginOf(config, pluginId));
+    return new JournalPluginSettings(
+        topicOf(reader, pluginId + "." + JOURNAL_NAME),
+        partitionsOf(config, pluginId),
+        writePluginOf(config, pluginId));
+  }
+
+  /**
+   * Returns the IDs of all plugins in a configuration. An application may copy a plugin to any
+   * path, so they are found by their classes.
+   */
+  static List<String> findPluginIds(Config config) {
+    String suffix = ".class";
+    return config.entrySet().stream()
+        .filter(setting -> setting.getKey().endsWith(suffix))
+        .filter(
+            setting -> String.valueOf(setting.getValue().unwrapped()).startsWith(PLUGIN_PACKAGE))
+        .map(Map.Entry::getKey)
+        .map(path -> path.substring(0, path.length() - suffix.length()))
+        .toList();
+  }
+
+  /** Returns the journal with the number of partitions that the application has named, if any. */
+  Optional<JournalTopic> namedJournal() {
+    return switch (partitions) {
+      case PartitionCount.Named(int count) -> Optional.of(new JournalTopic(topic, count));
+      case PartitionCount.Default _ -> Optional.empty();
+    };
+  }
+
+  /**
+   * Reads the plugin's own number of partitions, or else the one for all journals. The default is
+   * recognized by its origin. It cannot be a word such as "auto", because applications may read the
+   * setting as a number.
+   */
+  private static PartitionCount partitionsOf(Config config, String pluginId) {
+    String ownPath = pluginId + ".partitions";
+    String path = config.hasPath(ownPath) ? ownPath : SHARED_PARTITIONS;
+    int count = new SettingsReader(config).getInt(path, 1, JournalTopic.MAX_PARTITIONS);
+    boolean isDefault = "reference.conf".equals(config.getValue(path).origin().resource());
+    return isDefault ? new PartitionCount.Default(count) : new PartitionCount.Named(count);
   }
 
   /**

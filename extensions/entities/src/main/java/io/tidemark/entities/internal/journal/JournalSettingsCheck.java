@@ -12,38 +12,32 @@ import java.util.TreeMap;
 
 /**
  * Validates the settings of the replicated journal's plugins, and that the plugins of one journal
- * agree with each other. An application may copy a plugin to any path, so this class finds the
- * plugins by their classes. With {@code tidemark-journal.conf}, it also demands a downing provider
- * or fast failover, which the application's sharded entities need.
+ * agree with each other. With {@code tidemark-journal.conf}, it also demands a downing provider or
+ * fast failover, which the application's sharded entities need.
  */
 final class JournalSettingsCheck implements SettingsCheck {
-  private static final String PLUGIN_PACKAGE = "io.tidemark.entities.";
-
   /** A setting that exists only if the application includes {@code tidemark-journal.conf}. */
   private static final String INCLUDE_MARKER = "akka.actor.serializers.tidemark-journal-offset";
 
   @Override
   public void validate(Config config, ClassLoader classLoader) {
     Map<String, JournalPluginSettings> plugins = new TreeMap<>();
-    String suffix = ".class";
-    for (var setting : config.entrySet()) {
-      String path = setting.getKey();
-      String value = String.valueOf(setting.getValue().unwrapped());
-      if (path.endsWith(suffix) && value.startsWith(PLUGIN_PACKAGE)) {
-        String pluginId = path.substring(0, path.length() - suffix.length());
-        ActorSettingsCheck.validateBlock(config, pluginId, classLoader);
-        plugins.put(pluginId, JournalPluginSettings.of(config, pluginId));
-      }
+    for (String pluginId : JournalPluginSettings.findPluginIds(config)) {
+      ActorSettingsCheck.validateBlock(config, pluginId, classLoader);
+      plugins.put(pluginId, JournalPluginSettings.of(config, pluginId));
     }
     Map<String, JournalTopic> journals = new HashMap<>();
     plugins.forEach(
         (pluginId, plugin) -> {
-          JournalTopic journal = plugin.journal();
-          requireSamePartitionCount(
-              journals.computeIfAbsent(journal.topic(), it -> journal), journal);
+          plugin
+              .namedJournal()
+              .ifPresent(
+                  named ->
+                      requireSamePartitionCount(
+                          journals.computeIfAbsent(named.topic(), it -> named), named));
           // Otherwise, a query would silently apply the event adapters of another journal.
           JournalPluginSettings writePlugin = plugins.get(plugin.writePluginId());
-          if (writePlugin == null || !writePlugin.journal().topic().equals(journal.topic())) {
+          if (writePlugin == null || !writePlugin.topic().equals(plugin.topic())) {
             new SettingsReader(config)
                 .fail(
                     pluginId + "." + JournalPluginSettings.WRITE_PLUGIN,
@@ -61,7 +55,8 @@ final class JournalSettingsCheck implements SettingsCheck {
       throw new IllegalArgumentException(
           ("The plugins of the journal in the topic %s disagree about its number of partitions: %s"
                   + " and %s. Give all plugins with the same journal-name the same value for"
-                  + " partitions, or choose another journal-name for a separate journal")
+                  + " partitions, which must be that of the topic if it exists, or choose"
+                  + " another journal-name for a separate journal")
               .formatted(existing.topic(), existing.partitions(), other.partitions()));
     }
   }

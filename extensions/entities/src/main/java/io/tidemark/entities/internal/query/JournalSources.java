@@ -29,6 +29,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
  * Builds the Akka Streams sources that read one entity's events, for queries such as {@code
@@ -62,6 +63,24 @@ public final class JournalSources {
   }
 
   /**
+   * Builds a source that depends on the journal's number of partitions. It is deferred only while
+   * that number is unknown, because a deferred source costs time for each element.
+   */
+  public <T> Source<T, NotUsed> withKnownPartitions(
+      QueryMode mode, Supplier<Source<T, NotUsed>> source) {
+    if (stores.isPartitionCountKnown()) {
+      return source.get();
+    }
+    if (mode == QueryMode.CURRENT) {
+      return lazySource(_ -> CompletableFuture.completedFuture(source.get()));
+    }
+    // A live query must not fail just because it starts during an outage.
+    return Source.lazyCompletionStageSource(
+            () -> stores.awaitPartitionCount().thenApply(_ -> source.get()))
+        .mapMaterializedValue(_ -> NotUsed.getInstance());
+  }
+
+  /**
    * Wraps a query of one entity, so that it fails instead of emitting data after a purge.
    *
    * @param query builds the query from the log's end position, once for each materialization
@@ -73,7 +92,8 @@ public final class JournalSources {
         it ->
             reader
                 .scan(
-                    stores.journal().partitionOf(id), ScanRequest.positionCheck(LogPosition.START))
+                    stores.requireJournal().partitionOf(id),
+                    ScanRequest.positionCheck(LogPosition.START))
                 .thenApply(
                     page -> query.apply(page.end()).via(newPurgeFailureStage(id, page.end()))));
   }
@@ -215,7 +235,7 @@ public final class JournalSources {
     return SharedJournalReader.of(stores)
         .read(
             ScanFilter.of(IndexKey.entity(id)),
-            Map.of(stores.journal().partitionOf(id), new QueryStartPosition(logEnd, 0)),
+            Map.of(stores.requireJournal().partitionOf(id), new QueryStartPosition(logEnd, 0)),
             QueryMode.LIVE,
             () -> unlessPurged)
         .filter(it -> it.offset() > head.offset());

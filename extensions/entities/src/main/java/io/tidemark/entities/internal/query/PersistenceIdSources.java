@@ -75,8 +75,12 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
   }
 
   private Source<ScannedRecord, NotUsed> scanWithoutPayloads(QueryMode mode) {
+    return new JournalSources(stores).withKnownPartitions(mode, () -> scanAllPartitions(mode));
+  }
+
+  private Source<ScannedRecord, NotUsed> scanAllPartitions(QueryMode mode) {
     Map<Integer, QueryStartPosition> startPositions = new HashMap<>();
-    IntStream.range(0, stores.journal().partitions())
+    IntStream.range(0, stores.requireJournal().partitions())
         .forEach(it -> startPositions.put(it, QueryStartPosition.BEGINNING));
     return SharedJournalReader.of(stores)
         .readElements(

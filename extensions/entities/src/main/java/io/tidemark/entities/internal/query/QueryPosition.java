@@ -53,20 +53,29 @@ public final class QueryPosition {
   public QueryPosition narrowedTo(JournalTopic journal, int minSlice, int maxSlice) {
     int first = journal.partitionOf(minSlice);
     int last = journal.partitionOf(maxSlice);
-    if (minSlice < slices.min()
-        || maxSlice > slices.max()
-        || !coversPartition(first)
-        || !coversPartition(last)) {
-      throw new IllegalArgumentException(
-          ("%s lacks some of the slices %s to %s. A projection cannot"
-                  + " widen its range; give it a new name")
-              .formatted(this, minSlice, maxSlice));
+    requireSlices(minSlice, maxSlice);
+    if (!coversPartition(first) || !coversPartition(last)) {
+      throw missingSlicesException(minSlice, maxSlice);
     }
     QueryStartPosition[] all = startPositions().values().toArray(QueryStartPosition[]::new);
     int begin = first - firstPartition;
     int end = last - firstPartition + 1;
     return new QueryPosition(
         new Slices(minSlice, maxSlice), first, Arrays.copyOfRange(all, begin, end));
+  }
+
+  /** Throws an {@link IllegalArgumentException} unless this position covers the inclusive range. */
+  public void requireSlices(int minSlice, int maxSlice) {
+    if (minSlice < slices.min() || maxSlice > slices.max()) {
+      throw missingSlicesException(minSlice, maxSlice);
+    }
+  }
+
+  private IllegalArgumentException missingSlicesException(int minSlice, int maxSlice) {
+    return new IllegalArgumentException(
+        ("%s lacks some of the slices %s to %s. A projection cannot"
+                + " widen its range; give it a new name")
+            .formatted(this, minSlice, maxSlice));
   }
 
   private boolean coversPartition(int partition) {

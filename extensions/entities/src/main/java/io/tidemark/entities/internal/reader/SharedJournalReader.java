@@ -5,6 +5,7 @@ import akka.NotUsed;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
@@ -55,9 +56,10 @@ public final class SharedJournalReader {
 
   private SharedJournalReader(JournalStores stores) {
     this.stores = stores;
+    // The journal's number of partitions may be unknown, and an unused partition causes no reads.
     this.feeds =
         new QueryFeedCore(
-            stores.journal().partitions(),
+            JournalTopic.MAX_PARTITIONS,
             MemoryBudgetExtension.of(stores.system()).open(MemoryCategory.READS, "queries"),
             new Port());
   }
@@ -189,7 +191,7 @@ public final class SharedJournalReader {
      * completed before this call.
      */
     public CompletionStage<Boolean> isPurged() {
-      int partition = stores.journal().partitionOf(id);
+      int partition = stores.requireJournal().partitionOf(id);
       synchronized (feeds) {
         if (isPurged
             || feeds.purgeLease(partition).excludesPurgeFrom(fromOffset, System.nanoTime())) {
@@ -209,7 +211,7 @@ public final class SharedJournalReader {
   private final class Port implements ScanPort {
     @Override
     public String topic() {
-      return stores.journal().topic();
+      return stores.topic();
     }
 
     @Override

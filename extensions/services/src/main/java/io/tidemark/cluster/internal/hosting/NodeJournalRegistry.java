@@ -5,9 +5,12 @@ import akka.actor.typed.DispatcherSelector;
 import io.tidemark.cluster.internal.NodeContext;
 import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.cluster.internal.TidemarkSettings;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.supervision.BackgroundFailures;
@@ -16,8 +19,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import org.slf4j.Logger;
 
 /**
@@ -36,8 +42,13 @@ public final class NodeJournalRegistry implements NodeObserver {
   private final BrokerApi broker;
   private final StandbyHost standbys;
   private final CompletionStage<?> registered;
+  private final Predicate<MetadataImage> isRegistered;
   private final Map<JournalTopic, NodeJournal> journals = new ConcurrentHashMap<>();
   private final Set<String> hostedTopics = ConcurrentHashMap.newKeySet();
+
+  /** The number of partitions of each journal, by topic, which is pending until it is final. */
+  private final Map<String, CompletableFuture<Integer>> storedPartitions =
+      new ConcurrentHashMap<>();
 
   /** Creates a registry that hosts no journals yet. */
   NodeJournalRegistry(NodeContext node, StandbyHost standbys) {
@@ -46,6 +57,7 @@ public final class NodeJournalRegistry implements NodeObserver {
     this.broker = node.broker();
     this.standbys = standbys;
     this.registered = node.registered();
+    this.isRegistered = image -> node.metadata().isRegistered(image);
   }
 
   /**
@@ -56,6 +68,47 @@ public final class NodeJournalRegistry implements NodeObserver {
     return journals.computeIfAbsent(
         journal,
         it -> new NodeJournal(it, system, settings, broker, standbys, () -> ensureHosted(it)));
+  }
+
+  /**
+   * Returns a stage that completes with the journal as it is stored, as soon as its topic exists.
+   * This method does not create the topic, because a cluster with a journal accepts no restore.
+   */
+  public CompletionStage<JournalTopic> whenStored(String topic) {
+    // Switch threads, so that the callers' operations do not delay the metadata's other observers.
+    return storedPartitionsOf(topic)
+        .thenApplyAsync(count -> new JournalTopic(topic, count), system.executionContext());
+  }
+
+  /**
+   * Creates the journal's topic unless it exists, and returns the journal as it is stored, which
+   * may have another number of partitions. The stage waits through any outage.
+   */
+  public CompletionStage<JournalTopic> createIfMissing(JournalTopic journal) {
+    ensureHosted(journal);
+    return whenStored(journal.topic());
+  }
+
+  /**
+   * Like {@link #createIfMissing}, but fails with a {@link JournalException} after the timeout of
+   * any request to a journal.
+   */
+  public CompletionStage<JournalTopic> createIfMissingWithTimeout(JournalTopic journal) {
+    return createIfMissing(journal)
+        .toCompletableFuture()
+        .orTimeout(StreamReadActor.TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
+        .exceptionallyAsync(
+            timeout -> {
+              throw new JournalException(
+                  ErrorCode.REQUEST_TIMED_OUT,
+                  "%s has not answered: node %s has not joined the cluster, or the topic cannot be created yet. Nothing was written. Check the cluster with bin/tidemark status"
+                      .formatted(journal.topic(), settings.brokerId()));
+            },
+            system.executionContext());
+  }
+
+  private CompletableFuture<Integer> storedPartitionsOf(String topic) {
+    return storedPartitions.computeIfAbsent(topic, _ -> new CompletableFuture<>());
   }
 
   /** Returns the journal in this topic, or empty if the topic is missing or is not a journal's. */
@@ -85,8 +138,24 @@ public final class NodeJournalRegistry implements NodeObserver {
             (name, topic) -> {
               if (TopicName.isJournalTopic(name)) {
                 ensureHosted(new JournalTopic(name, topic.partitions()));
+                if (isPartitionCountFinal(topic, image)) {
+                  storedPartitionsOf(name).complete(topic.partitions());
+                }
               }
             });
+  }
+
+  /**
+   * Returns whether a journal's topic will keep its number of partitions. A journal cannot be
+   * deleted, but a node may see outdated metadata until it has registered, and an unfinished
+   * restore can be cancelled.
+   */
+  private boolean isPartitionCountFinal(TopicImage topic, MetadataImage image) {
+    // A topic enters the metadata before its partitions do.
+    return topic.partitions() > 0
+        && isRegistered.test(image)
+        && !image.backups().isClosedForRestore()
+        && !image.backups().isDownloading(topic.id());
   }
 
   /**
