@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.journal;
 
 import com.typesafe.config.Config;
+import com.typesafe.config.ConfigOrigin;
 import io.tidemark.cluster.internal.hosting.PartitionCount;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.protocol.TopicName;
@@ -91,8 +92,17 @@ public record JournalPluginSettings(String topic, PartitionCount partitions, Str
     String ownPath = pluginId + ".partitions";
     String path = config.hasPath(ownPath) ? ownPath : SHARED_PARTITIONS;
     int count = new SettingsReader(config).getInt(path, 1, JournalTopic.MAX_PARTITIONS);
-    boolean isDefault = "reference.conf".equals(config.getValue(path).origin().resource());
-    return isDefault ? new PartitionCount.Default(count) : new PartitionCount.Named(count);
+    return isFromOwnReferenceConf(config, path)
+        ? new PartitionCount.Default(count)
+        : new PartitionCount.Named(count);
+  }
+
+  /** A library of the application can have a reference.conf too, whose number is a choice. */
+  private static boolean isFromOwnReferenceConf(Config config, String path) {
+    ConfigOrigin origin = config.getValue(path).origin();
+    ConfigOrigin ownFile = config.getValue(DEFAULT_PLUGIN + ".class").origin();
+    return "reference.conf".equals(origin.resource())
+        && String.valueOf(origin.url()).equals(String.valueOf(ownFile.url()));
   }
 
   /**

@@ -5,7 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.internal.hosting.PartitionCount;
+import java.io.IOException;
+import java.net.URL;
+import java.net.URLClassLoader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 class JournalPluginSettingsTest {
   private static PartitionCount partitionsWith(String applicationSettings) {
@@ -33,5 +39,21 @@ class JournalPluginSettingsTest {
   void the_number_of_a_plugin_overrides_the_number_for_all_journals() {
     assertThat(partitionsWith("tidemark.entities { partitions = 8, journal.partitions = 2 }"))
         .isEqualTo(new PartitionCount.Named(2));
+  }
+
+  @Test
+  void a_number_in_the_reference_conf_of_another_library_counts_as_named(@TempDir Path library)
+      throws IOException {
+    Files.writeString(
+        library.resolve("reference.conf"), "tidemark.entities.journal.partitions = 4");
+    URL[] classPath = {library.toUri().toURL()};
+
+    try (URLClassLoader loader = new URLClassLoader(classPath, getClass().getClassLoader())) {
+      Config config = ConfigFactory.load(loader);
+
+      assertThat(
+              JournalPluginSettings.of(config, JournalPluginSettings.DEFAULT_PLUGIN).partitions())
+          .isEqualTo(new PartitionCount.Named(4));
+    }
   }
 }
