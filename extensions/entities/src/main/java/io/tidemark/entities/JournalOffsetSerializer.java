@@ -3,6 +3,7 @@ package io.tidemark.entities;
 import akka.serialization.SerializerWithStringManifest;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 /**
  * The Akka serializer for {@link JournalOffset}, the position of a query in the replicated journal.
@@ -10,7 +11,8 @@ import java.nio.ByteBuffer;
  * restart.
  */
 final class JournalOffsetSerializer extends SerializerWithStringManifest {
-  private static final String VERSION = "1";
+  /** The manifests of all releases, which offset stores keep. The last one is written. */
+  private static final List<String> VERSIONS = List.of("1");
 
   /** Creates the serializer. Akka calls this constructor through reflection. */
   public JournalOffsetSerializer() {}
@@ -26,7 +28,7 @@ final class JournalOffsetSerializer extends SerializerWithStringManifest {
 
   @Override
   public String manifest(Object offset) {
-    return VERSION;
+    return VERSIONS.getLast();
   }
 
   @Override
@@ -36,7 +38,7 @@ final class JournalOffsetSerializer extends SerializerWithStringManifest {
 
   @Override
   public Object fromBinary(byte[] bytes, String manifest) {
-    if (!manifest.equals(VERSION)) {
+    if (!VERSIONS.contains(manifest)) {
       throw NewerFormatException.unknownKind("journal offset", manifest);
     }
     return JournalOffset.fromBytes(ByteBuffer.wrap(bytes));

@@ -67,9 +67,9 @@ public final class StorageInspection {
    */
   public static Optional<String> unsupportedReason(Path path) throws IOException {
     try {
-      Optional<String> newerFormat = DirectoryIdentity.findNewerFormatError(path);
-      if (newerFormat.isPresent()) {
-        return newerFormat;
+      Optional<String> formatError = DirectoryIdentity.findFormatError(path);
+      if (formatError.isPresent()) {
+        return formatError;
       }
       return DirectoryIdentity.findFeatureLevelError(path);
     } catch (StorageException e) {

@@ -35,6 +35,10 @@ public record StateCheckpoint(
     ByteBuffer sample,
     List<StreamIndex> indexes) {
   private static final int VERSION = 3;
+
+  /** The version of the first release, which every later release must read. */
+  private static final int OLDEST_VERSION = 3;
+
   private static final int MAX_INDEXES = 16;
   private static final int CHUNK_BYTES = 64 << 10;
 
@@ -77,7 +81,7 @@ public record StateCheckpoint(
    *
    * @param inputBytes the length of the input
    * @throws IOException if the read fails, or the checkpoint is damaged, is too large for the heap
-   *     or has another format version
+   *     or has an unsupported format version
    */
   public static StateCheckpoint read(InputStream input, long inputBytes) throws IOException {
     return read(input, inputBytes, Runtime.getRuntime().maxMemory());
@@ -123,8 +127,10 @@ public record StateCheckpoint(
    */
   public static Origin readOrigin(DataInputStream in) throws IOException {
     int version = in.readInt();
-    if (version != VERSION) {
-      throw new IOException("it has version %s instead of %s".formatted(version, VERSION));
+    if (version < OLDEST_VERSION || version > VERSION) {
+      throw new IOException(
+          "it has version %s, but this release reads versions %s to %s"
+              .formatted(version, OLDEST_VERSION, VERSION));
     }
     return new Origin(in.readUTF(), in.readUTF(), in.readLong(), in.readInt());
   }

@@ -43,8 +43,14 @@ public record DirectoryIdentity(
     FeatureLevel level) {
   public static final String FILE_NAME = "meta.properties";
 
-  /** The format version that this release writes and reads. */
+  /**
+   * The highest format version that this release reads. A directory keeps the version that it has,
+   * so that the release which wrote it can still open it after a rollback.
+   */
   static final int FORMAT_VERSION = 12;
+
+  /** The format version of the first release, which every later release must open. */
+  private static final int OLDEST_FORMAT_VERSION = 12;
 
   private static final String FORMAT = "format.version";
   private static final String DIRECTORY = "directory.id";
@@ -209,24 +215,39 @@ public record DirectoryIdentity(
   }
 
   /**
-   * Returns an error message if a later release wrote the directory in a newer format, and
-   * otherwise empty.
+   * Returns an error message if this release does not read the directory's format version, and
+   * otherwise empty. Such a directory is not damaged.
    *
-   * @throws StorageException when the format version cannot be read
+   * @throws StorageException when the format version cannot be read, or the checksum is wrong
    */
-  public static Optional<String> findNewerFormatError(Path directory) throws IOException {
-    Path file = directory.resolve(FILE_NAME);
-    return findNewerFormatError(directory, parseInt(file, loadMetaFile(file).properties(), FORMAT));
+  public static Optional<String> findFormatError(Path directory) throws IOException {
+    return findFormatError(directory, loadMetaFile(directory.resolve(FILE_NAME)));
   }
 
-  private static Optional<String> findNewerFormatError(Path directory, int version) {
-    if (version <= FORMAT_VERSION) {
-      return Optional.empty();
+  private static Optional<String> findFormatError(Path directory, MetaFile metaFile) {
+    Path file = directory.resolve(FILE_NAME);
+    int version = parseInt(file, metaFile.properties(), FORMAT);
+    if (version > FORMAT_VERSION) {
+      return Optional.of(
+          ("Storage directory %s has format version %s, but this version of Tidemark reads versions up to %s."
+                  + " Run the version that wrote the directory, or a newer one.")
+              .formatted(directory, version, FORMAT_VERSION));
     }
-    return Optional.of(
-        ("Storage directory %s has format version %s, but this version of Tidemark reads versions up to %s."
-                + " Run the version that wrote the directory, or a newer one.")
-            .formatted(directory, version, FORMAT_VERSION));
+    // Verify the checksum first, or a damaged digit would pass for an older format.
+    String text = metaFile.text();
+    int checksumStart = text.indexOf(CHECKSUM + "=");
+    if (checksumStart >= 0
+        && !checksum(text.substring(0, checksumStart))
+            .equals(metaFile.properties().getProperty(CHECKSUM))) {
+      throw invalidProperty(file, CHECKSUM);
+    }
+    if (version < OLDEST_FORMAT_VERSION) {
+      return Optional.of(
+          ("Storage directory %s has format version %s, from a build before the first release. This version of Tidemark reads versions from %s on."
+                  + " Run the build that wrote the directory, or start with an empty one. No file was changed.")
+              .formatted(directory, version, OLDEST_FORMAT_VERSION));
+    }
+    return Optional.empty();
   }
 
   private record MetaFile(String text, Properties properties) {}
@@ -246,24 +267,11 @@ public record DirectoryIdentity(
   private static DirectoryIdentity parse(Path directory) throws IOException {
     Path file = directory.resolve(FILE_NAME);
     MetaFile metaFile = loadMetaFile(file);
+    Optional<String> formatError = findFormatError(directory, metaFile);
+    if (formatError.isPresent()) {
+      throw new StorageException(formatError.get());
+    }
     Properties properties = metaFile.properties();
-    String text = metaFile.text();
-    int version = parseInt(file, properties, FORMAT);
-    Optional<String> newerFormat = findNewerFormatError(directory, version);
-    if (newerFormat.isPresent()) {
-      throw new StorageException(newerFormat.get());
-    }
-    int checksumStart = text.indexOf(CHECKSUM + "=");
-    if (checksumStart >= 0
-        && !checksum(text.substring(0, checksumStart)).equals(properties.getProperty(CHECKSUM))) {
-      throw invalidProperty(file, CHECKSUM);
-    }
-    if (version < FORMAT_VERSION) {
-      throw new StorageException(
-          ("Storage directory %s has format version %s, from a build before the first release. This version of Tidemark needs version %s."
-                  + " Run the build that wrote the directory, or start with an empty one. No file was changed.")
-              .formatted(directory, version, FORMAT_VERSION));
-    }
     OptionalInt broker =
         properties.getProperty(BROKER) == null
             ? OptionalInt.empty()
@@ -274,7 +282,7 @@ public record DirectoryIdentity(
             : Optional.of(parseUuid(file, properties, CLUSTER));
 
     return new DirectoryIdentity(
-        version,
+        parseInt(file, properties, FORMAT),
         parseUuid(file, properties, DIRECTORY),
         broker,
         cluster,

@@ -30,6 +30,10 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
   public static final int SIZE = 64;
   private static final int MAGIC = 0x544d5347;
   private static final int VERSION = 1;
+
+  /** The version of the first release, which every later release must read. */
+  private static final int OLDEST_VERSION = 1;
+
   private static final int CRC_POSITION = 60;
   private static final Pattern FILE_NAME_PATTERN = Pattern.compile("(\\d{19})-([0-9a-f]{8})\\.seg");
 
@@ -61,7 +65,7 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
     if (bytes.remaining() < SIZE
         || bytes.getInt(CRC_POSITION) != crc(bytes)
         || bytes.getInt() != MAGIC
-        || bytes.getInt() != VERSION) {
+        || !isSupported(bytes.getInt())) {
       return Optional.empty();
     }
     return Optional.of(
@@ -124,6 +128,10 @@ public record SegmentHeader(long firstSequenceNr, long durableSequenceNr, long c
     if (isNewerFormat(bytes)) {
       NewerFormatException.checkVersion("segment " + file, bytes.getInt(4), VERSION);
     }
+  }
+
+  private static boolean isSupported(int version) {
+    return version >= OLDEST_VERSION && version <= VERSION;
   }
 
   private static int crc(ByteBuffer bytes) {

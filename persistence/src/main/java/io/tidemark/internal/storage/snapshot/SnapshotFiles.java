@@ -39,6 +39,10 @@ public final class SnapshotFiles {
   private static final Pattern FILE_NAME_PATTERN = Pattern.compile("(\\d{19})-(\\d{19})\\.snap");
   private static final int MAGIC = 0x544d534e;
   private static final int VERSION = 1;
+
+  /** The version of the first release, which every later release must read. */
+  private static final int OLDEST_VERSION = 1;
+
   private static final int HEADER_SIZE = 40;
   private static final int CRC_POSITION = 36;
 
@@ -179,6 +183,10 @@ public final class SnapshotFiles {
     }
   }
 
+  private static boolean isSupported(int version) {
+    return version >= OLDEST_VERSION && version <= VERSION;
+  }
+
   private static boolean isIntact(byte[] bytes) {
     ByteBuffer file = ByteBuffer.wrap(bytes);
     return bytes.length >= HEADER_SIZE
@@ -192,7 +200,7 @@ public final class SnapshotFiles {
    */
   private static Optional<Content> decode(byte[] bytes, Key key) {
     ByteBuffer file = ByteBuffer.wrap(bytes);
-    if (!isIntact(bytes) || file.getInt() != MAGIC || file.getInt() != VERSION) {
+    if (!isIntact(bytes) || file.getInt() != MAGIC || !isSupported(file.getInt())) {
       return Optional.empty();
     }
     long sequenceNr = file.getLong();

@@ -42,6 +42,10 @@ public record BackupManifest(
     Map<PartitionId, Long> older) {
 
   private static final byte VERSION = 9;
+
+  /** The version of the first release, which every later release must read. */
+  private static final byte OLDEST_VERSION = 9;
+
   private static final int HEADER_BYTES = 1 + 4 * Long.BYTES + 2 * Integer.BYTES;
   private static final int PARTITION_BYTES = 6 * Long.BYTES + 2 * Integer.BYTES;
 
@@ -147,17 +151,12 @@ public record BackupManifest(
     }
     int checksum = in.getInt();
     if (checksum != checksumOf(in)) {
-      // Earlier builds omitted the last four bytes from the checksum. Report their backups as an
-      // older format rather than as corrupt.
-      if (checksum == checksumOf(in.slice(0, in.limit() - Integer.BYTES))) {
-        throw new OlderBackupFormatException("an older kind of checksum");
-      }
       return null;
     }
     byte version = in.get();
     NewerFormatException.checkVersion("backup", version, VERSION);
-    if (version < VERSION) {
-      throw new OlderBackupFormatException("format version " + version);
+    if (version < OLDEST_VERSION) {
+      throw new OlderBackupFormatException(version);
     }
     Backup backup = new Backup(readUuid(in), in.getLong(), in.getLong());
     ByteBuffer snapshot = readBytes(in);

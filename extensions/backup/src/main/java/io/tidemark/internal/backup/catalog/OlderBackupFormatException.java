@@ -1,16 +1,16 @@
 package io.tidemark.internal.backup.catalog;
 
 /**
- * Thrown when a backup was written by an older version of Tidemark, in a format that this version
- * no longer reads. It lets callers tell such a backup from a corrupt one.
+ * Thrown when a backup was written by a build before the first release, in a format that no release
+ * reads. It lets callers tell such a backup from a corrupt one.
  */
 final class OlderBackupFormatException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
-  OlderBackupFormatException(String difference) {
+  OlderBackupFormatException(int version) {
     super(
-        "the backup has %s, from a build before the first release, so this version of Tidemark cannot read it. Restore it with the build that wrote it"
-            .formatted(difference));
+        "the backup has format version %s, from a build before the first release, so this version of Tidemark cannot read it. Restore it with the build that wrote it"
+            .formatted(version));
   }
 
   /** Adds which backup it is, because a store can also hold readable backups of other clusters. */

@@ -24,29 +24,22 @@ import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BackupManifestTest {
   private static final Backup BACKUP = new Backup(new UUID(1, 1), 1, 1);
 
   @ParameterizedTest
-  @CsvSource({
-    "1, 0, format version 1",
-    "4, 0, format version 4",
-    "8, 0, format version 8",
-    "4, 4, an older kind of checksum"
-  })
-  void a_backup_from_an_older_build_is_rejected_but_not_reported_as_damaged(
-      byte version, int uncheckedBytes, String difference) {
+  @ValueSource(bytes = {1, 4, 8})
+  void a_backup_from_an_older_build_is_rejected_but_not_reported_as_damaged(byte version) {
     MemoryStore store = new MemoryStore();
     BackupCatalog catalog = new BackupCatalog(store);
     ByteBuffer older = ByteBuffer.wrap(store.bytesOf(writeEmptyBackup(catalog)));
-    older
-        .put(4, version)
-        .putInt(0, Crc32cCombiner.checksum(older, 4, older.limit() - uncheckedBytes));
+    older.put(4, version).putInt(0, Crc32cCombiner.checksum(older, 4, older.limit()));
 
     assertThatThrownBy(() -> catalog.read(BACKUP))
-        .hasMessageContainingAll(difference, "Restore it with the build that wrote it")
+        .hasMessageContainingAll(
+            "format version " + version, "Restore it with the build that wrote it")
         .hasMessageNotContaining("damaged");
   }
 

@@ -132,8 +132,7 @@ public final class FrameFormat {
         readString(body),
         readString(body),
         readString(body),
-        new ProtocolVersions(
-            body.hasRemaining() ? Byte.toUnsignedInt(body.get()) : highest, highest),
+        new ProtocolVersions(Byte.toUnsignedInt(body.get()), highest),
         body.hasRemaining() ? NodeIdentity.decode(body) : null);
   }
 

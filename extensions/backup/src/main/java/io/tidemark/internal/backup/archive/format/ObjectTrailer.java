@@ -31,6 +31,10 @@ public record ObjectTrailer(
     LogSummary state,
     @Nullable LogSummary earliestState) {
   private static final byte VERSION = 2;
+
+  /** The version of the first release, which every later release must read. */
+  private static final byte OLDEST_VERSION = 2;
+
   private static final int ENTRY_BYTES = 20;
 
   /**
@@ -118,7 +122,7 @@ public record ObjectTrailer(
     }
     byte version = in.get();
     NewerFormatException.checkVersion("the trailer of an object", version, VERSION);
-    if (version < VERSION) {
+    if (version < OLDEST_VERSION) {
       throw new ObjectStoreException(
           "an object has format version %s, from a build before the first release, so this version of Tidemark cannot read it. Restore it with the build that wrote it"
               .formatted(version),
