@@ -10,7 +10,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorSystem;
-import akka.persistence.journal.Tagged;
 import akka.persistence.query.Offset;
 import akka.persistence.state.DurableStateStoreRegistry;
 import akka.persistence.state.javadsl.DurableStateUpdateStore;
@@ -43,11 +42,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.concurrent.CompletableFuture;
 
 /**
- * Stores one of each kind of data, and checks it in another cluster. The samples have the names of
- * these classes, and the check must hold on any later day.
+ * Checks the data in the samples of {@link FrozenClusterTest}, and adds to it. The samples have the
+ * names of these classes, and the check must hold on any later day.
  */
 final class FrozenApplication {
   private static final Duration LONG = Duration.ofSeconds(90);
@@ -75,7 +73,7 @@ final class FrozenApplication {
 
   record Append(String text) implements Command<String, Integer> {}
 
-  /** Fails in the cluster that writes the samples, so that its timer is still pending in them. */
+  /** The command of a timer that is still pending in the samples. */
   record Finish() implements Command<String, String> {}
 
   record Begin() implements Command<String, Integer> {}
@@ -84,17 +82,15 @@ final class FrozenApplication {
 
   private final TidemarkTestKit kit;
   private final ActorSystem<Void> node;
-  private final boolean isWriter;
   private final TidemarkAdmin admin;
   private final ProducerSettings<String, String> producing;
   private final MachineSet<Append, String> texts;
   private final ReplicatedMap<Values> values;
   private final ReplicatedMap<Long> tokens;
 
-  FrozenApplication(TidemarkTestKit kit, boolean isWriter) {
+  FrozenApplication(TidemarkTestKit kit) {
     this.kit = kit;
     this.node = kit.node(1);
-    this.isWriter = isWriter;
     admin = kit.client().admin();
     producing =
         ProducerSettings.create(
@@ -112,12 +108,7 @@ final class FrozenApplication {
         .onCommand(Append.class, (text, it, e) -> e.persist(it).thenReply(String::length))
         .onCommand(
             Finish.class,
-            (text, it, e) -> {
-              if (isWriter) {
-                throw new IllegalStateException("not yet");
-              }
-              return e.persist(new Append("finished")).thenReply(now -> "answered");
-            })
+            (text, it, e) -> e.persist(new Append("finished")).thenReply(now -> "answered"))
         .onCommand(
             Begin.class,
             (text, it, e) ->
@@ -127,42 +118,10 @@ final class FrozenApplication {
         .withList("large", text -> text.length() > LARGE.length());
   }
 
-  void write() {
-    writeLog();
-    writeMachines();
-    writeEntities();
-  }
-
   void check() {
     checkLog();
     checkMachines();
     checkEntities();
-  }
-
-  private void writeLog() {
-    kit.createTopic("log", 1);
-    for (Compression it : Compression.values()) {
-      result(
-          Producer.create(producing.withCompression(it))
-              .send(new ProducerRecord<>("log", it.name())));
-    }
-    var bank = Producer.create(producing.withTransactionalId("bank"));
-    result(
-        bank.transactAsync(
-            tx ->
-                tx.send(new ProducerRecord<>("log", "aborted"))
-                    .thenCompose(
-                        sent ->
-                            CompletableFuture.failedFuture(new IllegalStateException("abort")))));
-    result(bank.transact(tx -> tx.send(new ProducerRecord<>("log", "committed"))));
-    result(admin.setGroupOffsets("readers", Map.of(LOG, 3L)));
-    result(admin.acls().create(List.of(ACL)));
-
-    kit.createTopic("table", 1, Map.of("cleanup-policy", "compact"));
-    var producer = Producer.create(producing);
-    List.of("old", "new")
-        .forEach(it -> result(producer.send(new ProducerRecord<>("table", "key", it))));
-    compact("table");
   }
 
   private void checkLog() {
@@ -180,20 +139,6 @@ final class FrozenApplication {
     assertEquals(List.of("new"), read("table", READ_COMMITTED));
   }
 
-  private void writeMachines() {
-    for (int i = 0; i < 4; i++) {
-      result(texts.refFor("large").ask(new Append(LARGE)));
-    }
-    result(texts.refFor("keyed").ask(new Append("first"), "key"));
-    result(texts.refFor("timer").ask(new Begin()));
-    compact(type().topic());
-
-    result(values.put("kept", VALUES));
-    result(values.put("removed", VALUES));
-    result(values.remove("removed"));
-    result(tokens.put("lock", acquire()));
-  }
-
   private void checkMachines() {
     assertEquals(4 * LARGE.length(), result(texts.refFor("large").ask(new Append(""))));
     assertEquals(List.of("large"), all(texts.list("large")));
@@ -205,13 +150,6 @@ final class FrozenApplication {
     assertEquals(List.of("kept"), all(values.keys("")));
     assertEquals(VALUES, result(values.get("kept")).orElseThrow().value());
     assertThat(acquire()).isGreaterThan(result(tokens.get("lock")).orElseThrow().value());
-  }
-
-  private void writeEntities() {
-    notebook("Note|a").write("1", new Tagged("2", Set.of("tag")));
-    notebook("Other|b").write("1", "2").storeSnapshot(LARGE.repeat(4)).deleteEventsTo(2).write("3");
-    result(states().upsertObject("State|c", 1, "value", ""));
-    compact("__journal");
   }
 
   private Notebook notebook(String id) {
@@ -242,12 +180,6 @@ final class FrozenApplication {
 
   private long acquire() {
     return result(Locks.get(node).acquire("lock", Duration.ofSeconds(3)).granted());
-  }
-
-  /** The cleaner waits for the upload. */
-  private void compact(String topic) {
-    result(admin.backups().take(progress -> {}));
-    result(admin.compact(topic));
   }
 
   private List<String> read(String topic, IsolationLevel level) {

@@ -7,11 +7,8 @@ import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.Map;
 import org.apache.commons.io.file.PathUtils;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -19,9 +16,9 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * The directory and the backup of an application on 0.1.0, which all later builds continue from.
- * {@code -Dtidemark.formats=write} writes them again. That is right only before that release.
  */
 @Tag("long")
+@Tag("formats")
 class FrozenClusterTest {
   private static final Path FILE = Path.of("src/test/resources/formats/0.1.0.zip");
 
@@ -36,24 +33,6 @@ class FrozenClusterTest {
 
   @TempDir Path samples;
 
-  @BeforeAll
-  static void write(@TempDir Path fresh) throws IOException {
-    if (!"write".equals(System.getProperty("tidemark.formats"))) {
-      return;
-    }
-    String directory = setting("storage.directory", fresh.resolve("node"));
-    Path store = Files.createDirectory(fresh.resolve("store"));
-    try (TidemarkTestKit kit = start(directory + setting("backup.url", store))) {
-      new FrozenApplication(kit, true).write();
-      result(kit.client().admin().backups().take(progress -> {}));
-    }
-    Files.createDirectories(FILE.getParent());
-    Files.deleteIfExists(FILE);
-    try (FileSystem zip = FileSystems.newFileSystem(FILE, Map.of("create", "true"))) {
-      PathUtils.copyDirectory(fresh, zip.getPath("/"));
-    }
-  }
-
   @BeforeEach
   void unpack() throws IOException {
     try (FileSystem zip = FileSystems.newFileSystem(FILE)) {
@@ -64,7 +43,7 @@ class FrozenClusterTest {
   @Test
   void a_node_recovers_from_a_data_directory_written_by_the_first_release() {
     try (TidemarkTestKit kit = start(setting("storage.directory", samples.resolve("node")))) {
-      new FrozenApplication(kit, false).check();
+      new FrozenApplication(kit).check();
     }
   }
 
@@ -72,7 +51,7 @@ class FrozenClusterTest {
   void a_new_cluster_restores_a_backup_written_by_the_first_release() {
     try (TidemarkTestKit kit = start(setting("restore.from", samples.resolve("store")))) {
       result(kit.client().admin().backups().finishRestore());
-      new FrozenApplication(kit, false).check();
+      new FrozenApplication(kit).check();
     }
   }
 

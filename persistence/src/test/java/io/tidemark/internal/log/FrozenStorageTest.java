@@ -8,17 +8,6 @@ import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.format.Voter;
-import io.tidemark.internal.log.LogEvent.BatchesAppended;
-import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
-import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
-import io.tidemark.internal.log.LogEvent.LogRestarted;
-import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
-import io.tidemark.internal.log.LogEvent.LogTruncated;
-import io.tidemark.internal.log.LogEvent.QuorumVote;
-import io.tidemark.internal.log.LogEvent.SnapshotInstalled;
-import io.tidemark.internal.log.LogEvent.SnapshotTaken;
-import io.tidemark.internal.log.LogEvent.VoteRecorded;
-import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.actor.PartitionLog;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.read.JournalEntrySource;
@@ -36,40 +25,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
-import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A storage directory of the first version, which all later ones read. With {@code
- * -Dtidemark.formats=write} it is written again, which is right only as long as no release has
- * these formats.
+ * A storage directory of the first version, which all later ones read. Its log has the quorum's
+ * events, and batches that were appended, truncated and deleted.
  */
 class FrozenStorageTest {
   private static final Path FILE = Path.of("src/test/resources/formats/version-1.zip");
   private static final List<Voter> VOTERS = List.of(new Voter(1, new UUID(2, 3), "host:1"));
-
-  /** One of each kind. */
-  private static final List<LogEvent> EVENTS =
-      List.of(
-          new SnapshotInstalled(snapshot(3)),
-          new LogRestarted(5),
-          new VotersRecorded(VOTERS),
-          new VoteRecorded(
-              new QuorumVote(/* epoch= */ 9, /* leaderId= */ 1, /* votedFor= */ 2, new UUID(4, 5))),
-          new LeaderEpochStarted(2, 5),
-          new BatchesAppended(
-              records(3).at(5).fromProducer(77, /* baseSequence= */ 0).inEpoch(2), 5),
-          new BatchesAppended(records(2).at(8).inEpoch(2), 5),
-          new HighWatermarkCheckpointed(8),
-          new LogTruncated(8),
-          new BatchesAppended(records(4).at(8).inEpoch(3), 8),
-          new SnapshotTaken(snapshot(6), 6),
-          new LogStartAdvanced(7));
-
-  private static QuorumLogSnapshot snapshot(long end) {
-    return new QuorumLogSnapshot(end, 1, VOTERS, ByteBuffer.wrap(new byte[] {6, 7}));
-  }
 
   @TempDir Path directory;
 
@@ -97,28 +62,6 @@ class FrozenStorageTest {
       return body.with(kit, log, owner);
     } finally {
       kit.shutdownTestKit();
-    }
-  }
-
-  @BeforeAll
-  static void write(@TempDir Path fresh) throws IOException {
-    if (!"write".equals(System.getProperty("tidemark.formats"))) {
-      return;
-    }
-    inSystem(
-        fresh,
-        (kit, log, owner) -> {
-          owner.receiveMessage();
-          for (LogEvent event : EVENTS) {
-            log.tell(new PartitionLog.Persist(event));
-            owner.receiveMessage();
-          }
-          return null;
-        });
-    Files.createDirectories(FILE.getParent());
-    Files.deleteIfExists(FILE);
-    try (FileSystem zip = FileSystems.newFileSystem(FILE, Map.of("create", "true"))) {
-      copy(fresh, zip.getPath("/"));
     }
   }
 

@@ -19,10 +19,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/**
- * The bytes of 0.1.0 for calls that travel inside of other messages. {@code
- * -Dtidemark.formats=write} writes them again. That is right only before that release.
- */
+/** The bytes of 0.1.0 for calls that travel inside of other messages. */
 class FrozenCallsTest {
   private static final Path FILE = Path.of("src/test/resources/formats/0.1.0.txt");
 
@@ -48,9 +45,6 @@ class FrozenCallsTest {
                     : samples.all(kind))
         .forEach(it -> add(JournalCommand.class, it));
     lines.sort(null);
-    if ("write".equals(System.getProperty("tidemark.formats"))) {
-      Files.write(FILE, lines);
-    }
 
     assertEquals(Files.readAllLines(FILE), lines);
   }

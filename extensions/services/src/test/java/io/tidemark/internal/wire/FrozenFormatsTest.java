@@ -7,7 +7,6 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.typed.javadsl.Adapter;
 import akka.serialization.Serialization;
 import akka.serialization.SerializationExtension;
-import akka.serialization.Serializers;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.coordinator.group.record.GroupRecordCodec;
 import io.tidemark.internal.metadata.MetadataRecordCodec;
@@ -31,8 +30,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * What the first version wrote is read by all later ones: a record or message of each kind, and its
- * values. With {@code -Dtidemark.formats=write} the file is written again, which is right only as
- * long as no release has these formats.
+ * values.
  */
 class FrozenFormatsTest {
   private static final Path FILE = Path.of("src/test/resources/formats/version-1.txt");
@@ -48,30 +46,6 @@ class FrozenFormatsTest {
   @AfterAll
   static void stop() {
     kit.shutdownTestKit();
-  }
-
-  private static String line(Object sample) {
-    String manifest = "-";
-    byte[] bytes;
-    if (sample instanceof MetadataRecord record) {
-      bytes = MetadataRecordCodec.encode(record);
-    } else if (sample instanceof GroupRecord record) {
-      bytes = GroupRecordCodec.encode(record);
-    } else {
-      bytes = serialization.serialize(sample).get();
-      manifest = Serializers.manifestFor(serialization.findSerializerFor(sample), sample);
-    }
-    return String.join(
-        " ", kindOf(sample), manifest, HexFormat.of().formatHex(bytes), sample.toString());
-  }
-
-  private static String kindOf(Object sample) {
-    if (sample instanceof MetadataRecord) {
-      return "metadata";
-    } else if (sample instanceof GroupRecord) {
-      return "group";
-    }
-    return String.valueOf(serialization.findSerializerFor(sample).identifier());
   }
 
   private static Object read(String kind, String manifest, byte[] bytes) {
@@ -92,11 +66,6 @@ class FrozenFormatsTest {
             .sorted(Comparator.comparing(Class::getName));
     return Stream.concat(Stream.of(MetadataRecord.class, GroupRecord.class), messages)
         .flatMap(samples::all);
-  }
-
-  private static void write() throws IOException {
-    Files.createDirectories(FILE.getParent());
-    Files.write(FILE, samples().map(FrozenFormatsTest::line).toList());
   }
 
   /** The records that a text is made of, by their names. */
@@ -126,9 +95,6 @@ class FrozenFormatsTest {
 
   @Test
   void all_data_written_by_version_1_decodes_to_the_same_values() throws IOException {
-    if ("write".equals(System.getProperty("tidemark.formats"))) {
-      write();
-    }
     List<String> lines = Files.readAllLines(FILE);
     assertThat(lines.size()).as(lines.size() + " lines").isGreaterThan(40);
     for (String line : lines) {

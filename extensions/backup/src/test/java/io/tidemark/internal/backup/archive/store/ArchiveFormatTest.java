@@ -73,9 +73,6 @@ class ArchiveFormatTest {
 
   @Test
   void an_object_of_the_first_release_stays_readable() throws IOException {
-    if ("write".equals(System.getProperty("tidemark.formats"))) {
-      upload(new DirectoryObjectStore(FROZEN));
-    }
     PartitionFolder folder = new PartitionFolder(new DirectoryObjectStore(FROZEN), "");
 
     ArchivedObject object = ArchivedObject.open(folder, ObjectName.parse(NAME));
