@@ -48,8 +48,16 @@ import org.junit.jupiter.api.Test;
  * topics. A frozen part never changes, and a new part needs a new level.
  */
 @Tag("long")
+@Tag("formats")
 class FormatLevelsTest {
   private static final Path FILE = Path.of("src/test/resources/formats/levels.txt");
+
+  /** The parts of level 1 that only {@link #STORED} and {@link #RECIPES} lead to. */
+  private static final Path STORED_FILE = FILE.resolveSibling("stored-records.txt");
+
+  /** Receives the lines that a release appends to {@link #FILE} to freeze its new levels. */
+  private static final Path UNFROZEN_FILE = Path.of("target/unfrozen-levels.txt");
+
   private static final String ADVICE =
       """
       A format has changed, so a rolling upgrade could fail:
@@ -57,9 +65,7 @@ class FormatLevelsTest {
       What to do (docs/internals/changing-formats.md):
       - For a new part, add level %s to FeatureLevel (ALL and MAX) unless it is there. Put @SinceFeatureLevel(%2$s) on the record, field or constant.
         Use the part only when image.features().allows(%2$s).
-      - Put back a part that is gone or changed, and add a new one beside it. If only its name in Java has changed, edit its line in verification/system-tests/%s.
-      - Only if no release has level %s yet, you may instead write that file again:
-        mvn test -pl verification/system-tests -am -Dsurefire.failIfNoSpecifiedTests=false -Dtest=FormatLevelsTest -Dtidemark.formats=write
+      - Put back a part that is gone or changed, and add a new one beside it. Never change or delete a line in verification/system-tests/%s.
       """;
 
   private static final JavaClasses CLASSES =
@@ -98,6 +104,29 @@ class FormatLevelsTest {
           ScanPage.class,
           NodeReport.class);
 
+  /** Stored types that no message contains. Classes of their own encode most of them. */
+  private static final List<String> STORED =
+      List.of(
+          "DirectoryIdentity",
+          "LastRunState",
+          "SegmentHeader",
+          "LogCheckpoint",
+          "LogState",
+          "BackupManifest",
+          "ObjectName",
+          "ObjectTrailer",
+          "StateCheckpoint",
+          "StateSample",
+          "EntityHeads",
+          "ReplicatedSession",
+          "RevisionMapping",
+          "TimerRecord",
+          "IdempotencyKeyRecord",
+          "StoredPosition");
+
+  /** The state machine types of the recipes, whose states, events and commands are stored. */
+  private static final List<String> RECIPES = List.of("LockMachine", "MapMachine", "JobMachine");
+
   @Test
   void each_control_message_is_registered_in_the_configuration_and_has_a_unique_name() {
     Collection<Object> owners =
@@ -127,22 +156,40 @@ class FormatLevelsTest {
   @Test
   void wire_and_storage_formats_change_only_with_a_new_feature_level() throws IOException {
     List<Part> current = currentParts();
-    if ("write".equals(System.getProperty("tidemark.formats"))) {
-      Files.write(FILE, current.stream().map(Part::toString).toList());
+    List<Part> frozen = new ArrayList<>();
+    for (Path file : List.of(STORED_FILE, FILE)) {
+      Files.readAllLines(file).forEach(line -> frozen.add(Part.parse(line)));
     }
-    List<Part> frozen = Files.readAllLines(FILE).stream().map(Part::parse).toList();
     int level = highestLevel(frozen);
 
     List<String> changes = changes(frozen, current, BuildVersion.CURRENT.maxLevel());
 
+    Files.deleteIfExists(UNFROZEN_FILE);
     assertTrue(
         changes.isEmpty(),
-        () -> ADVICE.formatted(String.join("\n  ", changes), level + 1, FILE, level));
+        () -> ADVICE.formatted(String.join("\n  ", changes), level + 1, FILE.getParent()));
+    Files.write(
+        UNFROZEN_FILE,
+        current.stream().filter(it -> it.level() > level).map(Part::toString).toList());
+  }
+
+  /** Finds a class by its simple name, because some stored types are private to their package. */
+  private static Class<?> classNamed(String name) {
+    List<JavaClass> found =
+        CLASSES.stream()
+            .filter(it -> it.isTopLevelClass() && it.getSimpleName().equals(name))
+            .toList();
+    assertEquals(1, found.size(), "the number of classes named " + name);
+    return found.getFirst().reflect();
   }
 
   private static List<Part> currentParts() {
     Formats formats = new Formats();
     Stream.concat(MESSAGES.stream(), OTHERS.stream()).forEach(type -> formats.add(type, 1));
+    STORED.forEach(name -> formats.add(classNamed(name), 1));
+    RECIPES.stream()
+        .flatMap(name -> Stream.of(classNamed(name).getDeclaredClasses()))
+        .forEach(type -> formats.add(type, 1));
     CLASSES.stream()
         .flatMap(type -> type.getFields().stream())
         .filter(
@@ -164,7 +211,9 @@ class FormatLevelsTest {
 
   private static List<String> changes(List<Part> frozen, List<Part> current, int maxLevel) {
     int frozenLevel = highestLevel(frozen);
-    Map<String, Part> unseen = frozen.stream().collect(toMap(Part::name, it -> it));
+    // A version constant has a line for each level that has raised it, and the last line counts.
+    Map<String, Part> unseen =
+        frozen.stream().collect(toMap(Part::name, it -> it, (earlier, later) -> later));
     List<String> changes = new ArrayList<>();
     for (Part part : current) {
       Part before = unseen.remove(part.name());
@@ -176,12 +225,34 @@ class FormatLevelsTest {
         if (!hasNewLevel && !part.name().startsWith("ErrorCode.")) {
           changes.add("new, without a new level: " + part.name());
         }
-      } else if (!before.equals(part) && !(hasNewLevel && part.name().endsWith("VERSION"))) {
+      } else if (!before.equals(part) && !(hasNewLevel && isRaisedVersion(before, part))) {
         changes.add("changed: '%s' is now '%s'".formatted(before, part));
       }
     }
     unseen.keySet().stream().sorted().forEach(name -> changes.add("gone: " + name));
     return changes;
+  }
+
+  private static boolean isRaisedVersion(Part before, Part now) {
+    return now.name().endsWith("VERSION")
+        && Integer.parseInt(now.detail().substring(2))
+            > Integer.parseInt(before.detail().substring(2));
+  }
+
+  @Test
+  void a_version_constant_may_only_rise_and_needs_a_new_feature_level_each_time() {
+    List<Part> frozen = List.of(Part.parse("1 File.VERSION = 4"), Part.parse("2 File.VERSION = 5"));
+
+    List<String> accepted =
+        Stream.of(
+                "2 File.VERSION = 5",
+                "2 File.VERSION = 6",
+                "3 File.VERSION = 4",
+                "3 File.VERSION = 6")
+            .filter(line -> changes(frozen, List.of(Part.parse(line)), 3).isEmpty())
+            .toList();
+
+    assertEquals(List.of("2 File.VERSION = 5", "3 File.VERSION = 6"), accepted);
   }
 
   private record Inner(int size) {}

@@ -1,5 +1,6 @@
 package io.tidemark;
 
+import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.version.SinceFeatureLevel;
 import io.tidemark.internal.wire.ControlMessage;
 import java.lang.reflect.AnnotatedElement;
@@ -45,7 +46,7 @@ final class Formats {
     if (type instanceof ParameterizedType generic) {
       add(generic.getRawType(), outerLevel);
       Stream.of(generic.getActualTypeArguments()).forEach(it -> add(it, outerLevel));
-    } else if (type instanceof Class<?> plain && plain.getName().startsWith("io.tidemark.")) {
+    } else if (type instanceof Class<?> plain && isFormat(plain)) {
       int level = levelOf(plain, outerLevel);
       if (level < reached.getOrDefault(plain, Integer.MAX_VALUE)) {
         reached.put(plain, level);
@@ -53,6 +54,11 @@ final class Formats {
       }
     }
     return this;
+  }
+
+  /** A metadata image exists only in memory. A backup stores it as metadata records. */
+  private static boolean isFormat(Class<?> type) {
+    return type.getName().startsWith("io.tidemark.") && type != MetadataImage.class;
   }
 
   private void addMembers(Class<?> type, int level) {
