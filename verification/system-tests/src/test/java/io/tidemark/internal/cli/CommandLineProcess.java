@@ -55,6 +55,13 @@ public final class CommandLineProcess {
             .start();
   }
 
+  /** Runs a command to its end, with its output and temporary files in {@code dir}. */
+  public static CommandResult run(Path dir, List<String> arguments)
+      throws IOException, InterruptedException {
+    CommandLineProcess command = new CommandLineProcess(dir, arguments);
+    return new CommandResult(command.awaitExit(), command.output(), command.error());
+  }
+
   /** Returns the exit code. */
   int awaitExit() {
     awaitCondition("its end", () -> !process.isAlive());

@@ -6,10 +6,10 @@ import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
 
 /** How a run of the command line has ended. */
-record CommandResult(int exitCode, String output, String error) {
+public record CommandResult(int exitCode, String output, String error) {
 
   /** In this process: a JVM for each line would take half a minute together. */
-  static CommandResult of(String... arguments) {
+  public static CommandResult of(String... arguments) {
     PrintStream out = System.out;
     PrintStream err = System.err;
     ByteArrayOutputStream output = new ByteArrayOutputStream();
