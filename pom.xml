@@ -41,6 +41,7 @@
     <module>verification/benchmarks</module>
     <module>verification/chaos</module>
     <module>verification/system-tests</module>
+    <!-- akka --><module>verification/api-check</module><!-- /akka -->
   </modules>
 
   <properties>

@@ -31,12 +31,12 @@ public final class PekkoEdition {
 
   /**
    * The names of directories that are left out. "pekko" has this generator and "editions" its test.
-   * The tests in "hosts" use the versions of Play and Jackson that fit Akka, and those in "ci"
-   * test the scripts in ".ci".
+   * The tests in "hosts" use the versions of Play and Jackson that fit Akka, and those in "ci" test
+   * the scripts in ".ci". "api-check" compares the sources with a released commit for Akka.
    */
   private static final Set<String> SKIPPED =
       Set.of(".ci", ".git", ".github", ".idea", ".settings", "target",
-          "pekko", "editions", "hosts", "ci");
+          "pekko", "editions", "hosts", "ci", "api-check");
 
   /**
    * Files that are copied unchanged, because they describe Akka or contain data that Akka wrote.
