@@ -12,7 +12,8 @@
  * events, timers and reply are committed atomically, and every replica applies the events.
  *
  * <p>{@link SchemaChange} declares how stored classes evolve, and {@link ParkedWork} shows timers
- * that keep failing. All types are marked {@code @ApiMayChange}, and may still change incompatibly.
+ * that keep failing. All types are marked {@code @ApiMayChange}, because their design is young. A
+ * program that follows the guides keeps working nevertheless.
  */
 @NullMarked
 package io.tidemark.machines;
