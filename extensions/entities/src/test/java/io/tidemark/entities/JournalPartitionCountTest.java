@@ -18,6 +18,7 @@ import akka.persistence.state.DurableStateStoreRegistry;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.RestoreOptions;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.StreamId;
@@ -114,7 +115,7 @@ class JournalPartitionCountTest {
 
       assertThat(failureOf(states(system).getObject(IDS.getFirst())))
           .isInstanceOf(JournalException.class)
-          .hasMessageContainingAll("__journal has not answered", "Nothing was written");
+          .hasMessageContainingAll("__journal", "has not answered", "Nothing was written");
       kit.restart(2);
       kit.restart(3);
       kit.awaitReady(2);
@@ -122,6 +123,24 @@ class JournalPartitionCountTest {
       notebook(system, IDS.getFirst()).write(tagged("first"));
 
       assertThat(result(firstEvent).event()).isEqualTo("first");
+    }
+  }
+
+  @Test
+  void a_request_that_waits_for_the_number_fails_as_closed_when_its_node_stops() {
+    try (TidemarkTestKit kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS).start()) {
+      kit.stop(3);
+      kit.stop(2);
+      // After this timeout, the plugin has started, so the next request waits for the number only.
+      failureOf(states(kit.node(1)).getObject(IDS.getFirst()));
+      var state = states(kit.node(1)).getObject(IDS.getFirst());
+
+      kit.kill(1);
+
+      assertThat(failureOf(state))
+          .isInstanceOfSatisfying(
+              JournalException.class,
+              it -> assertThat(it.error()).isEqualTo(ErrorCode.CLIENT_CLOSED));
     }
   }
 

@@ -40,7 +40,9 @@ import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicIntegerArray;
+import java.util.function.IntUnaryOperator;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
@@ -257,7 +259,18 @@ public final class NodeJournal implements JournalPartitions {
    */
   private CompletionStage<ByteBuffer> sendRequest(
       OperationKind kind, int partition, ByteBuffer body, long position) {
+    return sendRequest(
+        kind, partition, count -> count == journal.partitions() ? partition : -1, body, position);
+  }
 
+  /**
+   * Sends a request to the partition that {@code route} chooses from the stored number of
+   * partitions.
+   *
+   * @param partition the partition that an error names
+   */
+  private CompletionStage<ByteBuffer> sendRequest(
+      OperationKind kind, int partition, IntUnaryOperator route, ByteBuffer body, long position) {
     CompletableFuture<ByteBuffer> result = new CompletableFuture<>();
     SessionOperation.Callback callback =
         new SessionOperation.Callback() {
@@ -288,13 +301,24 @@ public final class NodeJournal implements JournalPartitions {
         .client(journal.topic())
         .submit(
             new SessionOperation(
-                kind,
-                count -> count == journal.partitions() ? partition : -1,
-                body,
-                position,
-                StreamReadActor.TIMEOUT_NANOS,
-                callback));
+                kind, route, body, position, StreamReadActor.TIMEOUT_NANOS, callback));
     return result;
+  }
+
+  /**
+   * Reads from the first partition, which a journal has whatever its size, and returns the stored
+   * number of partitions.
+   */
+  CompletionStage<Integer> readPartitionCount() {
+    AtomicInteger storedCount = new AtomicInteger();
+    IntUnaryOperator route =
+        count -> {
+          storedCount.set(count);
+          return 0;
+        };
+    ByteBuffer unusedKey = ByteBuffer.wrap("unused".getBytes(UTF_8));
+    return sendRequest(OperationKind.READ, 0, route, unusedKey, 0)
+        .thenApply(_ -> storedCount.get());
   }
 
   private String describePartitionCountMismatch() {

@@ -5,7 +5,6 @@ import akka.actor.typed.DispatcherSelector;
 import io.tidemark.cluster.internal.NodeContext;
 import io.tidemark.cluster.internal.NodeObserver;
 import io.tidemark.cluster.internal.TidemarkSettings;
-import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.entityjournal.JournalTopic;
@@ -22,7 +21,6 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 import org.slf4j.Logger;
 
@@ -90,21 +88,24 @@ public final class NodeJournalRegistry implements NodeObserver {
   }
 
   /**
-   * Like {@link #createIfMissing}, but fails with a {@link JournalException} after the timeout of
-   * any request to a journal.
+   * Like {@link #createIfMissing}, but waits only as long as any request to a journal does. It
+   * therefore waits for a restore, and fails with a {@link JournalException} that gives the reason
+   * after a timeout or when the node stops.
    */
   public CompletionStage<JournalTopic> createIfMissingWithTimeout(JournalTopic journal) {
-    return createIfMissing(journal)
-        .toCompletableFuture()
-        .orTimeout(StreamReadActor.TIMEOUT_NANOS, TimeUnit.NANOSECONDS)
-        .exceptionallyAsync(
-            timeout -> {
-              throw new JournalException(
-                  ErrorCode.REQUEST_TIMED_OUT,
-                  "%s has not answered: node %s has not joined the cluster, or the topic cannot be created yet. Nothing was written. Check the cluster with bin/tidemark status"
-                      .formatted(journal.topic(), settings.brokerId()));
-            },
-            system.executionContext());
+    CompletableFuture<JournalTopic> stored = createIfMissing(journal).toCompletableFuture();
+    // The metadata usually comes first, so an unavailable first partition delays no other.
+    of(journal)
+        .readPartitionCount()
+        .whenComplete(
+            (count, failure) -> {
+              if (failure == null) {
+                storedPartitionsOf(journal.topic()).complete(count);
+              } else {
+                stored.completeExceptionally(failure);
+              }
+            });
+    return stored;
   }
 
   private CompletableFuture<Integer> storedPartitionsOf(String topic) {
