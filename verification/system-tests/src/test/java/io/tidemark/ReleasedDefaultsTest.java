@@ -7,7 +7,6 @@ import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.internal.core.producer.Partitioner;
 import io.tidemark.entities.internal.journal.JournalPluginSettings;
-import io.tidemark.entities.internal.journal.JournalShardTypes;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.log.compaction.CompactionSettings;
@@ -132,7 +131,7 @@ class ReleasedDefaultsTest {
 
   @Test
   void the_default_number_of_shards_of_entities_on_their_leaders_never_changes() {
-    assertThat(JournalShardTypes.SHARDS_WITHOUT_NAMED_PARTITIONS)
+    assertThat(ConfigFactory.defaultReference().getInt("tidemark.entities.partitions"))
         .as(
             "The number is part of each shard's ID. With another number, old and new nodes could not reach each other's entities, and Akka would not restart remembered entities")
         .isEqualTo(16);

@@ -18,8 +18,8 @@ import io.tidemark.entities.internal.journal.JournalShardTypes;
  *
  * <p>Each shard is a range of slices, and follows the leader of the partition that stores them,
  * with the behavior and the guarantees of {@link io.tidemark.cluster.PartitionSharding}. There are
- * 16 shards, or as many as the application has set in {@code tidemark.entities.partitions}. All
- * members must have the same number of shards.
+ * as many shards as {@code tidemark.entities.partitions} says, which is 16 by default. All members
+ * must have the same number of shards.
  */
 @ApiMayChange
 public final class JournalSharding {

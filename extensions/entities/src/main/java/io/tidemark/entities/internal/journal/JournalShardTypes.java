@@ -12,22 +12,15 @@ import io.tidemark.internal.entityjournal.StreamId;
  * Creates the shard types whose shards follow the default journal's partitions, for Java and Scala.
  */
 public final class JournalShardTypes {
-  /**
-   * The number of shards if the application names no number of partitions. All members must compute
-   * the same shard for an entity, even those that have not joined yet or run no Tidemark node, so
-   * it can depend neither on the topic nor on a default. It must never change.
-   */
-  public static final int SHARDS_WITHOUT_NAMED_PARTITIONS = 16;
-
   private JournalShardTypes() {}
 
   public static PartitionShardType of(ActorSystem<?> system, String typeName) {
     JournalPluginSettings plugin =
         JournalPluginSettings.of(system.settings().config(), JournalPluginSettings.DEFAULT_PLUGIN);
-    JournalTopic journal =
-        plugin
-            .namedJournal()
-            .orElse(new JournalTopic(plugin.topic(), SHARDS_WITHOUT_NAMED_PARTITIONS));
+    // All members must compute the same shard for an entity, even those that have not joined yet or
+    // run no Tidemark node. So the number of shards comes from the settings, and not from the
+    // topic.
+    JournalTopic journal = new JournalTopic(plugin.topic(), plugin.partitions().forNewTopic());
     // PersistenceId.of would throw for an ID with a separator, and so restart the shard region.
     String prefix = typeName + PersistenceId.DefaultSeparator();
     return PartitionShardType.byPartitioner(
