@@ -1,11 +1,10 @@
 package io.tidemark.fuzz;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import io.tidemark.internal.channel.socket.FrameFormat;
+import io.tidemark.internal.channel.socket.ProtocolVersions;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.replica.Fetcher;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
-import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ClientMessageCodec;
 import io.tidemark.internal.wire.DataMessageCodec;
@@ -38,9 +37,9 @@ record ClientPortRequests(FieldValues values, Class<?> leaf, ByteBuffer batches)
 
   /** The bytes that open a connection without TLS and secrets. */
   static byte[] greeting() {
-    ByteBuffer hello = ByteBuffer.allocate(27).put("tide".getBytes(UTF_8));
-    hello.put((byte) BuildVersion.CURRENT.maxLevel());
-    return frame(0, hello.putInt(6).put("client".getBytes(UTF_8)).clear());
+    var hello = new FrameFormat.Hello("client", "", "", "", ProtocolVersions.CURRENT, null);
+    ByteBuffer frame = FrameFormat.encodeHello(hello).head();
+    return ByteBuffer.allocate(frame.remaining()).put(frame).array();
   }
 
   byte[] frame(Class<?> type) {
