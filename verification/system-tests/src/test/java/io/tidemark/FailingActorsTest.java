@@ -15,6 +15,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.NewTopic;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.NodeFailure;
+import io.tidemark.entities.JournalQueries;
 import io.tidemark.machines.Machines;
 import io.tidemark.management.internal.LivenessCheck;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
@@ -152,6 +153,8 @@ class FailingActorsTest {
     ClusterMonitor.get(system);
     Persistence.get(system).journalFor("", ConfigFactory.empty());
     Persistence.get(system).snapshotStoreFor("", ConfigFactory.empty());
+    // The journal's actors start once it has a topic, which its first request creates.
+    JournalQueries.get(system).currentPersistenceIds().run(system);
     map =
         ReplicatedMap.of(
             Machines.get(system),
