@@ -24,14 +24,15 @@ public record FeatureLevel(int number, String since) {
   static final int MIN = 1;
 
   /** The highest level at which this build runs. */
-  static final int MAX = 1;
+  static final int MAX = 2;
 
   /** The levels of this build, indexed by their numbers. */
   static final List<FeatureLevel> ALL =
       List.of(
           NONE,
           // Everything without a @SinceFeatureLevel.
-          new FeatureLevel(1, "0.1.0"));
+          new FeatureLevel(1, "0.1.0"),
+          new FeatureLevel(2, "0.2.0"));
 
   /**
    * Returns the feature level with this number, which must not exceed the highest level of this
