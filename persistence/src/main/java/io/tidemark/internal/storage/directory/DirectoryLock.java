@@ -14,8 +14,7 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.Objects;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -32,10 +31,12 @@ public final class DirectoryLock implements AutoCloseable {
   private static final int MAX_BYTES = 4096;
 
   /**
-   * Directories that this JVM has locked. POSIX releases a process's lock when the process closes
-   * any descriptor of the file. So a second attempt must fail before it opens the lock file.
+   * Begins the name of a system property for each directory that this JVM has locked. POSIX
+   * releases a process's lock when the process closes any descriptor of the file, so a second
+   * attempt must fail before it opens the lock file. A static field would not do, because an
+   * application that is deployed again in the same JVM has another class loader.
    */
-  private static final Set<Path> LOCKED_BY_THIS_JVM = ConcurrentHashMap.newKeySet();
+  private static final String CLAIM_PREFIX = "tidemark-locked-directory:";
 
   private final Path directory;
   private final FileChannel channel;
@@ -45,6 +46,8 @@ public final class DirectoryLock implements AutoCloseable {
    * system has no such keys.
    */
   private final @Nullable Object fileKey;
+
+  private boolean isClosed;
 
   private DirectoryLock(Path directory, FileChannel channel) throws IOException {
     this.directory = directory;
@@ -60,7 +63,7 @@ public final class DirectoryLock implements AutoCloseable {
    */
   static DirectoryLock acquire(Path directory) throws IOException {
     Path realPath = directory.toRealPath();
-    if (!LOCKED_BY_THIS_JVM.add(realPath)) {
+    if (!claim(realPath)) {
       throw inUseException(directory);
     }
     FileChannel channel = null;
@@ -74,7 +77,7 @@ public final class DirectoryLock implements AutoCloseable {
       if (channel != null) {
         channel.close();
       }
-      LOCKED_BY_THIS_JVM.remove(realPath);
+      releaseClaim(realPath);
       throw e;
     }
   }
@@ -85,14 +88,33 @@ public final class DirectoryLock implements AutoCloseable {
    */
   public static boolean isHeld(Path directory) throws IOException {
     Path realPath = directory.toRealPath();
-    if (!LOCKED_BY_THIS_JVM.add(realPath)) {
+    if (!claim(realPath)) {
       return true;
     }
     try (FileChannel channel = FileChannel.open(realPath.resolve(FILE))) {
       return !tryLock(channel, /* shared= */ true);
     } finally {
-      LOCKED_BY_THIS_JVM.remove(realPath);
+      releaseClaim(realPath);
     }
+  }
+
+  /** Claims the directory within this JVM, and returns whether it was unclaimed. */
+  private static boolean claim(Path realPath) {
+    return System.getProperties().putIfAbsent(claimOf(realPath), realPath.toString()) == null;
+  }
+
+  private static void releaseClaim(Path realPath) {
+    System.getProperties().remove(claimOf(realPath));
+  }
+
+  /**
+   * Returns the name of a directory's claim. It has no dots, because Akka's configuration reads
+   * each property as a path, and it has the process ID, because a child process may inherit
+   * properties.
+   */
+  private static String claimOf(Path realPath) {
+    byte[] path = realPath.toString().getBytes(StandardCharsets.UTF_8);
+    return CLAIM_PREFIX + ProcessHandle.current().pid() + ":" + UUID.nameUUIDFromBytes(path);
   }
 
   private static boolean tryLock(FileChannel channel, boolean shared) throws IOException {
@@ -100,7 +122,7 @@ public final class DirectoryLock implements AutoCloseable {
       // Lock a byte beyond the content, because Windows lets no other process read locked bytes.
       FileLock lock = channel.tryLock(MAX_BYTES, 1, shared);
       return lock != null;
-    } catch (OverlappingFileLockException otherClassLoader) {
+    } catch (OverlappingFileLockException lockedUnderAnotherPath) {
       return false;
     }
   }
@@ -157,11 +179,16 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   @Override
-  public void close() throws IOException {
+  public synchronized void close() throws IOException {
+    if (isClosed) {
+      // The claim may belong to the directory's next owner.
+      return;
+    }
+    isClosed = true;
     try {
       channel.close();
     } finally {
-      LOCKED_BY_THIS_JVM.remove(directory);
+      releaseClaim(directory);
     }
   }
 }

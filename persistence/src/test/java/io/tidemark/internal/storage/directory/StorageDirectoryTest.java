@@ -13,10 +13,16 @@ import io.tidemark.internal.storage.log.SegmentLogFixture;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.FeatureLevel;
 import io.tidemark.jvm.JavaCommand;
+import java.io.File;
 import java.io.IOException;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.net.URL;
+import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
@@ -140,6 +146,33 @@ class StorageDirectoryTest {
     directory.close();
     assertEquals(0, lockFromAnotherProcess());
     StorageDirectory.open(path(), NONE).close();
+  }
+
+  @Test
+  @Tag("long")
+  void a_rejected_opener_in_another_class_loader_does_not_release_the_lock() throws Exception {
+    List<URL> classPath = new ArrayList<>();
+    for (String entry : System.getProperty("java.class.path").split(File.pathSeparator, -1)) {
+      classPath.add(Path.of(entry).toUri().toURL());
+    }
+    try (StorageDirectory _ = StorageDirectory.open(path(), NONE);
+        var redeployed =
+            new URLClassLoader(
+                classPath.toArray(URL[]::new), ClassLoader.getPlatformClassLoader())) {
+      Method open =
+          redeployed
+              .loadClass(StorageDirectory.class.getName())
+              .getMethod("open", Path.class, OptionalInt.class);
+      Method isHeld =
+          redeployed.loadClass(DirectoryLock.class.getName()).getMethod("isHeld", Path.class);
+
+      var rejection =
+          assertThrows(InvocationTargetException.class, () -> open.invoke(null, path(), NONE));
+
+      assertTrue(rejection.getCause().getMessage().contains("in use"));
+      assertEquals(true, isHeld.invoke(null, path()));
+      assertEquals(7, lockFromAnotherProcess());
+    }
   }
 
   private int lockFromAnotherProcess() throws Exception {
