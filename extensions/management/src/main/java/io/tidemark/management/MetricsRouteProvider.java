@@ -13,6 +13,7 @@ import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.management.internal.http.AllowedHosts;
+import io.tidemark.management.internal.http.LimitedPortGuard;
 import io.tidemark.management.internal.monitor.SingleFlight;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -45,7 +46,8 @@ final class MetricsRouteProvider implements ManagementRouteProvider {
 
   @Override
   public Route routes(ManagementRouteProviderSettings settings) {
-    return Directives.path("metrics", () -> Directives.get(metricsRoute));
+    return LimitedPortGuard.guard(
+        "metrics", Directives.path("metrics", () -> Directives.get(metricsRoute)));
   }
 
   /**

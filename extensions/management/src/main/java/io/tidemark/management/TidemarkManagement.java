@@ -19,6 +19,7 @@ import com.typesafe.config.Config;
 import io.tidemark.internal.channel.LimitingProxies;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.management.internal.http.LimitedPortGuard;
 import java.net.InetSocketAddress;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -29,9 +30,10 @@ import java.util.stream.Stream;
 /**
  * Opens Akka Management's HTTP port, which serves the health checks, the metrics and the dashboard,
  * with limits on connections and requests. Use it instead of {@code AkkaManagement.start()}, so
- * that strangers can neither exhaust the node's memory nor lock out health checks. A proxy in the
- * same JVM enforces the limits: each connection carries one request of at most 16 KiB, whose
- * response must end within a minute. The port does not use TLS.
+ * that strangers can neither exhaust the node's memory nor lock out health checks. The metrics and
+ * the dashboard are served only on this port. A proxy in the same JVM enforces the limits: each
+ * connection carries one request of at most 16 KiB, whose response must end within a minute. The
+ * port does not use TLS.
  *
  * <pre>{@code
  * TidemarkManagement.start(system)
@@ -111,7 +113,11 @@ public final class TidemarkManagement {
     return Flow.of(HttpRequest.class)
         .zipWithIndex()
         .mapAsync(
-            1, it -> it.second() == 0 ? ForeignStages.detach(routes.apply(it.first())) : rejection)
+            1,
+            it ->
+                it.second() == 0
+                    ? ForeignStages.detach(routes.apply(LimitedPortGuard.mark(it.first())))
+                    : rejection)
         .map(response -> response.addHeader(Connection.create("close")));
   }
 

@@ -6,7 +6,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import akka.management.javadsl.AkkaManagement;
 import akka.stream.javadsl.Sink;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.micrometer.core.instrument.MeterRegistry;
@@ -353,7 +352,7 @@ class DashboardApiTest {
   @Test
   void the_management_port_is_read_only_by_default_and_rejects_a_foreign_host_header()
       throws Exception {
-    AkkaManagement.get(node.system().classicSystem()).start().toCompletableFuture().join();
+    TidemarkManagement.start(node.system()).toCompletableFuture().join();
 
     assertEquals(200, new DashboardClient(PORT).send("GET", "status").statusCode());
     assertThat(new DashboardClient(PORT).get("rights?group=billing").toString())

@@ -48,6 +48,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -278,6 +279,23 @@ class ManagementTest {
   }
 
   @Test
+  void a_port_that_akka_management_has_opened_serves_only_the_health_checks() throws Exception {
+    closeManagementPort();
+    AkkaManagement unlimited = AkkaManagement.get(Adapter.toClassic(TIDEMARK.node(3)));
+    unlimited.start().toCompletableFuture().join();
+    try {
+      awaitStatus("ready", 200);
+      for (String path : List.of("metrics", "tidemark", "tidemark/", "tidemark/api/status")) {
+        assertEquals(400, get(path).statusCode(), path);
+        assertThat(get(path).body()).contains("Call TidemarkManagement.start(system)");
+      }
+      assertEquals(404, get("another-path").statusCode());
+    } finally {
+      unlimited.stop().toCompletableFuture().join();
+    }
+  }
+
+  @Test
   void the_management_port_serves_metrics_without_the_password_of_the_dashboard() throws Exception {
     assertThat(get("metrics").body()).contains("\ntidemark_controller_active ");
     assertEquals(401, get("tidemark/api/status").statusCode());
@@ -292,10 +310,17 @@ class ManagementTest {
     }
   }
 
+  private TidemarkManagement management;
+
   @BeforeEach
   void openManagementPort() {
-    AkkaManagement.get(Adapter.toClassic(TIDEMARK.node(3))).start().toCompletableFuture().join();
+    management = TidemarkManagement.start(TIDEMARK.node(3)).toCompletableFuture().join();
     Tidemark.get(TIDEMARK.node(3)).markApplicationStarted();
+  }
+
+  @AfterEach
+  void closeManagementPort() {
+    management.stop().toCompletableFuture().join();
   }
 
   private static void awaitStatus(String path, int status) {

@@ -64,7 +64,8 @@ public final class DashboardRouteProvider implements ManagementRouteProvider {
    */
   @Override
   public Route routes(ManagementRouteProviderSettings settings) {
-    return routes(system.settings().config(), settings.readOnly());
+    return LimitedPortGuard.guard(
+        "tidemark", routes(system.settings().config(), settings.readOnly()));
   }
 
   /**
