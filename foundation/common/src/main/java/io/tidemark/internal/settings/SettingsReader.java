@@ -9,6 +9,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -16,6 +18,8 @@ import java.util.stream.Stream;
  * invalid setting produces the same kind of error, with its path, its value and the allowed values.
  */
 public final class SettingsReader {
+  private static final Pattern UNKNOWN_UNIT = Pattern.compile("Could not parse \\S+ unit .*");
+
   private final Config config;
 
   public SettingsReader(Config config) {
@@ -121,8 +125,17 @@ public final class SettingsReader {
     } catch (ConfigException.Missing e) {
       return fail(path, "nothing", allowed);
     } catch (ConfigException e) {
-      return fail(path, config.getValue(path).unwrapped(), allowed);
+      return fail(path, config.getValue(path).unwrapped(), allowed + describeUnknownUnit(e));
     }
+  }
+
+  /**
+   * Returns the parser's complaint about a unit, or else an empty string. Without it, a value such
+   * as {@code 1 min} would seem to be rejected for its size.
+   */
+  private static String describeUnknownUnit(ConfigException failure) {
+    Matcher complaint = UNKNOWN_UNIT.matcher(failure.toString());
+    return complaint.find() ? ". " + complaint.group() : "";
   }
 
   /**
