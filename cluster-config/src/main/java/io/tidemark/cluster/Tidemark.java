@@ -146,7 +146,9 @@ public final class Tidemark implements Extension {
 
   /**
    * Returns the {@code host:port} of this node's client port, for use with {@link
-   * TidemarkClient#connect}.
+   * TidemarkClient#connect}. If {@code tidemark.ports.client} is not set, the first call opens that
+   * port, so that everybody who reaches it can use the cluster, subject to its security settings. A
+   * client connects to each partition's leader, so it needs the port open on every node.
    */
   public String clientAddress() {
     return node.clientAddress();

@@ -9,7 +9,6 @@ import io.tidemark.internal.channel.ArterySettings;
 import io.tidemark.internal.channel.ClientRequestHandler;
 import io.tidemark.internal.channel.ConnectionsExtension;
 import io.tidemark.internal.channel.handshake.PortKind;
-import io.tidemark.internal.channel.socket.PortListener;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.metadata.RuntimeSettings;
@@ -26,7 +25,7 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Opens a node's port for Tidemark clients and, if enabled, its port for Kafka clients. A user's
+ * Opens a node's ports for Tidemark's and Kafka's clients, if the application wants them. A user's
  * traffic on both ports counts towards the same quotas. The ports are bound early, so that the
  * broker can tell the controller their port numbers, but handle requests only after {@link #serve}.
  */
@@ -36,8 +35,7 @@ public final class ClientPorts {
   private final BackgroundFailures failures;
   private final ClientQuotas quotas;
   private final MemoryBudget memory;
-  private final ConnectionsExtension connections;
-  private final PortListener nativePort;
+  private final NativeClientPort nativePort;
   private final Optional<ClientPort> kafkaPort;
 
   /** Binds the ports without serving requests yet. */
@@ -47,8 +45,9 @@ public final class ClientPorts {
     this.failures = BackgroundFailures.get(system);
     this.memory = MemoryBudgetExtension.of(system);
     this.quotas = new ClientQuotas(config);
-    this.connections = ConnectionsExtension.get(system);
-    this.nativePort = connections.listen(PortKind.CLIENT);
+    this.nativePort =
+        new NativeClientPort(
+            ConnectionsExtension.get(system), PortKind.CLIENT.configuredPort(config));
     this.kafkaPort =
         ServiceLoader.load(ClientPort.Provider.class, ClientPorts.class.getClassLoader()).stream()
             .flatMap(it -> it.get().open(config).stream())
@@ -61,8 +60,8 @@ public final class ClientPorts {
     quotas.setDynamicRates(runtimeSettings.of(SettingsOwner.Kind.QUOTA));
   }
 
-  int nativePortNumber() {
-    return nativePort.localPort();
+  NativeClientPort nativePort() {
+    return nativePort;
   }
 
   /** Returns the address for Kafka clients, or an empty string if their port is disabled. */
@@ -89,7 +88,7 @@ public final class ClientPorts {
                 new ResponseDispatchingBroker(executor::execute, broker),
                 quotas,
                 maxFetchBytes);
-    ready.thenRun(() -> connections.serveClients(nativePort, handlerFactory));
+    ready.thenRun(() -> nativePort.serve(handlerFactory));
     Consumer<String> onKeyReloadFailure =
         it -> failures.reportBriefly("Reading the changed files of tidemark.kafka.tls", it);
     kafkaPort.ifPresent(

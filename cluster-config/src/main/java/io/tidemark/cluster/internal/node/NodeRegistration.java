@@ -42,7 +42,7 @@ final class NodeRegistration {
         storage.replicasAreComplete(),
         lostReplicas,
         clientPorts.kafkaAddress(),
-        clientPorts.nativePortNumber(),
+        clientPorts.nativePort().number(),
         !settings.hasStorage(),
         /* metadataOffset= */ 0,
         BuildVersion.CURRENT.version(),

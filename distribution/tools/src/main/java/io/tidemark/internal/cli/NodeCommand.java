@@ -299,7 +299,8 @@ final class NodeCommand implements Callable<Integer> {
     }
     seeds.forEach(this::checkSeed);
     Config defaults =
-        ConfigFactory.parseMap(Map.of("tidemark.controller.voters", seeds))
+        ConfigFactory.parseMap(
+                Map.of("tidemark.controller.voters", seeds, "tidemark.ports.client", 0))
             .withFallback(bundledConfig());
     try {
       Config merged =

@@ -98,6 +98,9 @@ public final class BrokerConnection {
       return "the greeting failed (%s); check that this is a client port, and this client's certificate or tidemark.security.login"
           .formatted(reason);
     }
+    if (!connection.wasConnected() && !closeRequested.isDone()) {
+      return reason + "; check that the node runs, and that it sets tidemark.ports.client";
+    }
     return reason;
   }
 

@@ -16,6 +16,7 @@ import io.tidemark.internal.channel.handshake.ServerHandshake;
 import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.channel.socket.PortListener;
 import io.tidemark.internal.channel.socket.ProtocolVersions;
+import io.tidemark.internal.channel.socket.ReservedPort;
 import io.tidemark.internal.channel.socket.SelectorLoop;
 import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
@@ -125,9 +126,14 @@ public final class ConnectionsExtension implements Extension {
    * @throws IllegalStateException if the port is in use, or the address is not one of this host's
    */
   public PortListener listen(PortKind port) {
+    return listen(port, port.configuredPort(config).orElse(0));
+  }
+
+  /** Binds one of Tidemark's own ports to the given number instead of the configured one. */
+  public PortListener listen(PortKind port, int number) {
     return listen(
         port.toString(),
-        new InetSocketAddress(bindHost(), port.configuredPort(config)),
+        new InetSocketAddress(bindHost(), number),
         port.settingPath(),
         ServerHandshake.protocol(credentials, port));
   }
@@ -162,6 +168,17 @@ public final class ConnectionsExtension implements Extension {
           "cannot listen on %s:%s: %s; stop what uses it, or set another %s"
               .formatted(address.getHostString(), address.getPort(), e.getMessage(), setting),
           e);
+    }
+  }
+
+  /** Reserves a free port, until the caller releases it or the actor system terminates. */
+  public ReservedPort reservePort() {
+    try {
+      ReservedPort port = new ReservedPort(bindHost());
+      classicSystem.registerOnTermination(port::close);
+      return port;
+    } catch (IOException e) {
+      throw new UncheckedIOException("cannot reserve a port on " + bindHost(), e);
     }
   }
 
