@@ -70,13 +70,13 @@
     <scala.binary>2.13</scala.binary>
     <!-- The version that Akka was compiled with. Some libraries of the tests ask for an older one. -->
     <akka.scala.version>2.13.11</akka.scala.version>
-    <!-- docs/adr/0001 says why not later. -->
+    <!-- docs/internals/reasons.md#dependencies says why not later. -->
     <akka.version>2.8.5</akka.version>
     <!-- The versions that the published POMs name; see the execution "oldest-versions". -->
     <akka.oldest.version>2.6.21</akka.oldest.version>
     <akka.projection.oldest.version>1.2.5</akka.projection.oldest.version>
     <jackson.oldest.version>2.13.5</jackson.oldest.version>
-    <!-- Test kits that were not published at 2.8.5. -->
+    <!-- Test kits that were not published at 2.8.5. The tests that use them disable akka.fail-mixed-versions. -->
     <akka.tck.version>2.6.21</akka.tck.version>
     <akka.multi-node.version>2.8.3</akka.multi-node.version>
     <micrometer.version>1.18.1</micrometer.version>
@@ -584,7 +584,8 @@
       <plugin>
         <!-- sbt and Gradle select the highest version of each module. If our POMs named the versions that we build with,
              they would raise only those modules of an application that we use too, and the mixture would not start.
-             So they name the oldest supported versions, and the BOM names the newest. See docs/adr/0096. -->
+             So they name the oldest supported versions, and the BOM names the newest.
+             See docs/internals/reasons.md#published-poms-name-the-oldest-versions. -->
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-antrun-plugin</artifactId>
         <version>3.2.0</version>

@@ -15,7 +15,7 @@ updates:
         patterns: ["*"]
         update-types: [minor, patch]
     ignore:
-      # Later releases of Akka have another licence. See docs/adr/0001-akka-2.8.5.md.
+      # Later releases of Akka have another licence. See docs/internals/reasons.md#the-version-of-akka.
       - dependency-name: com.typesafe.akka:*
       - dependency-name: com.lightbend.akka:*
       - dependency-name: com.lightbend.akka.*:*

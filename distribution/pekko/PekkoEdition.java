@@ -43,7 +43,7 @@ public final class PekkoEdition {
    */
   private static final Pattern KEPT =
       Pattern.compile(
-          "docs/(how-to/pekko\\.md|reference/versions\\.md|adr/0001-.*|performance-log\\.md)|.*/resources/formats/.*");
+          "docs/(how-to/pekko\\.md|reference/versions\\.md|performance-log\\.md)|.*/resources/formats/.*");
 
   /** The texts that are left out, because they are about Akka alone. */
   private static final Pattern OMITTED =
@@ -111,8 +111,8 @@ public final class PekkoEdition {
           new Rule("\\b([Aa])n (?=Akka|Pekko)", "$1 "),
           new Rule("AKKA", "PEKKO"),
           new Rule("Akka", "Pekko"),
-          // The file for migrations and the first decision record keep their names.
-          new Rule("(?<!tidemark-from-|0001-)akka(?!#)", "pekko"));
+          // The file for migrations keeps its name.
+          new Rule("(?<!tidemark-from-)akka(?!#)", "pekko"));
 
   private static final List<Rule> RULES_OF_PEKKO_2 =
       List.of(

@@ -95,7 +95,7 @@
                     <exclude>META-INF/**</exclude>
                     <exclude>common/**</exclude>
                     <exclude>kafka/**</exclude>
-                    <!-- This module has its own: see docs/adr/0016-the-cost-of-a-request.md. -->
+                    <!-- This module has its own: see docs/internals/reasons.md#the-cost-of-a-request-is-proportional-to-its-size. -->
                     <exclude>org/apache/kafka/common/TopicPartition.class</exclude>
                     <exclude>org/apache/kafka/common/utils/internals/ImplicitLinkedHashMultiCollection.class</exclude>
                   </excludes>

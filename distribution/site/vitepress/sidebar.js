@@ -3,7 +3,7 @@ import { pages, read, sitePath } from "./project.js";
 
 /**
  * Derives the sidebar from the headings and tables of docs/README.md, so that GitHub and the site share one table of
- * contents. Fails if a page under docs is listed neither there nor in the index of the decision records.
+ * contents. Fails if a page under docs is not listed there.
  */
 export function sidebar() {
   const listed = new Set(["docs/README.md"]);
@@ -19,12 +19,9 @@ export function sidebar() {
       sections.at(-1).items.push({ text: row[1], link: sitePath(page) });
     }
   }
-  for (const [, record] of read("docs/adr/README.md").matchAll(/\]\((\d.+?\.md)\)/g)) {
-    listed.add(`docs/adr/${record}`);
-  }
   const missing = pages.filter((page) => page.startsWith("docs/") && !listed.has(page));
   if (missing.length > 0) {
-    throw new Error(`The navigation lacks ${missing.join(", ")}. List each page in docs/README.md or docs/adr/README.md.`);
+    throw new Error(`The navigation lacks ${missing.join(", ")}. List each page in docs/README.md.`);
   }
 
   const readmes = pages.filter((page) => page.endsWith("/README.md") && !listed.has(page));

@@ -30,6 +30,7 @@ class DocNamesTest {
     "internals/architecture.md, 50",
     "internals/audit.md, 50",
     "internals/promises.md, 25",
+    "internals/reasons.md, 20",
     "internals/simulator.md, 20",
     "internals/robustness.md, 10"
   })

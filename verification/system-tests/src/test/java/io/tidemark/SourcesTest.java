@@ -217,11 +217,11 @@ class SourcesTest {
   }
 
   @Test
-  void public_javadoc_cites_no_protocol_rule_or_adr_number_without_a_link() {
+  void public_javadoc_cites_no_protocol_rule_without_a_link() {
     List<String> api = ProjectFiles.javaApiPackages();
     Pattern rule =
         Pattern.compile(
-            "(?m)^ */?\\*.*\\b((?!S3)[A-Z]|ADR |(?i:rule|invariant|scenario)s? )\\d{1,2}[a-z]?\\b");
+            "(?m)^ */?\\*.*\\b((?!S3)[A-Z]|(?i:rule|invariant|scenario)s? )\\d{1,2}[a-z]?\\b");
     assertEquals(
         Set.of(),
         namesOf(

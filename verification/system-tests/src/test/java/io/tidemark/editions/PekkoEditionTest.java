@@ -36,11 +36,11 @@ class PekkoEditionTest {
     assertEquals(lines.size(), translated.size(), "lines in " + serializer);
     assertTrue(translated.contains("import org.apache.pekko.actor.typed.ActorSystem;"));
 
-    String keptRecord = "0001-akka-2.8.5.md";
-    assertTrue(Files.exists(target.resolve("docs/adr/" + keptRecord)));
-    assertTrue(
-        Files.readString(target.resolve("docs/adr/README.md")).contains(keptRecord),
-        "the index must link to " + keptRecord);
+    String keptPage = "docs/reference/versions.md";
+    assertEquals(ProjectTree.read(keptPage), Files.readString(target.resolve(keptPage)));
+    String reasons = "docs/internals/reasons.md";
+    assertTrue(ProjectTree.read(reasons).contains("Business Source License"));
+    assertFalse(Files.readString(target.resolve(reasons)).contains("Business Source License"));
   }
 
   @Test
