@@ -43,7 +43,7 @@ public final class PekkoEdition {
    */
   private static final Pattern KEPT =
       Pattern.compile(
-          "docs/(how-to/pekko\\.md|reference/versions\\.md|performance-log\\.md)|.*/resources/formats/.*");
+          "docs/(how-to/pekko\\.md|reference/versions\\.md)|.*/resources/formats/.*");
 
   /** The texts that are left out, because they are about Akka alone. */
   private static final Pattern OMITTED =
