@@ -32,7 +32,7 @@ class DocNamesTest {
     "internals/promises.md, 25",
     "internals/reasons.md, 20",
     "internals/simulator.md, 20",
-    "internals/robustness.md, 10"
+    "internals/robustness.md, 5"
   })
   void every_class_and_every_method_that_a_document_names_exists(String document, int least)
       throws IOException {

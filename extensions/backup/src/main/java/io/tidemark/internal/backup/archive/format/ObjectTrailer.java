@@ -113,7 +113,7 @@ public record ObjectTrailer(
    * Decodes a trailer. Returns null if the bytes are truncated or their checksum is wrong.
    *
    * @throws NewerFormatException when only a later release can read it
-   * @throws ObjectStoreException when only an earlier build can read it, which is not damage
+   * @throws ObjectStoreException when its format is too old to be read, which is not damage
    */
   static @Nullable ObjectTrailer decode(ByteBuffer in) {
     if (in.remaining() <= Integer.BYTES
