@@ -281,6 +281,16 @@ public final class RecordBatch {
     return withChecksum(copy.putLong(PRODUCER_ID, producerId));
   }
 
+  /** Returns the bytes of a copy with another producer and sequence number, and a new checksum. */
+  public ByteBuffer copyForProducer(
+      long producerId, short producerEpoch, int baseSequence, boolean isTransactional) {
+    ByteBuffer copy = ByteBuffer.allocate(sizeInBytes()).put(bytes.duplicate()).flip();
+    new BatchHeaderWriter(copy)
+        .writeProducer(producerId, producerEpoch, baseSequence)
+        .seal((attributes() & COMPRESSION_MASK) | (isTransactional ? TRANSACTIONAL_BIT : 0));
+    return copy;
+  }
+
   /** Returns the batch with this largest timestamp, and only with flags that a producer may set. */
   RecordBatch withCreateTime(long maxTimestamp) {
     return withAttributesAndMaxTimestamp(

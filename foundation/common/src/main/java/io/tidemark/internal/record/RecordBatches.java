@@ -12,7 +12,7 @@ import java.util.function.IntConsumer;
  * that malformed or oversized records never enter the log.
  */
 public final class RecordBatches {
-  private static final int MAX_COMPRESSION_RATIO = 64;
+  static final int MAX_COMPRESSION_RATIO = 64;
   private static final int MAX_BYTES_BY_RATIO = 16 << 20;
 
   private RecordBatches() {}

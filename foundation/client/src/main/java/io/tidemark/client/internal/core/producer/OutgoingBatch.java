@@ -1,6 +1,7 @@
 package io.tidemark.client.internal.core.producer;
 
 import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
+import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -42,8 +43,20 @@ final class OutgoingBatch {
     this.createdAt = createdAt;
   }
 
+  /** Creates a sealed batch for one record that is already encoded. */
+  OutgoingBatch(OutgoingRecord record, ByteBuffer encoded, long createdAt) {
+    this.bytes = encoded;
+    this.callbacks = new ArrayList<>(1);
+    this.createdAt = createdAt;
+    track(record);
+  }
+
   void add(OutgoingRecord record) {
     builder().append(record.timestamp, record.key, record.value, record.headers);
+    track(record);
+  }
+
+  private void track(OutgoingRecord record) {
     callbacks.add(record.callback);
     reservedBytes += record.bytes;
     isPartitionedByKey |= record.partition < 0 && record.key != null;
@@ -62,9 +75,25 @@ final class OutgoingBatch {
     return builder;
   }
 
-  /** Encodes the batch for sending, after which no record can be added. */
-  void seal(boolean isTransactional) {
-    bytes = isTransactional ? builder().buildTransactional() : builder().build(0, -1);
+  /** Returns whether the records are encoded, so that no record can be added. */
+  boolean isSealed() {
+    return builder == null;
+  }
+
+  /**
+   * Encodes the batch for sending, after which no record can be added.
+   *
+   * @param producerId −1 for a batch without sequence numbers, like the epoch and the sequence
+   */
+  void seal(long producerId, short epoch, int baseSequence, boolean isTransactional) {
+    if (builder == null) {
+      bytes =
+          RecordBatch.at(bytes(), 0)
+              .copyForProducer(producerId, epoch, baseSequence, isTransactional);
+      return;
+    }
+    builder.setProducer(producerId, epoch, baseSequence);
+    bytes = isTransactional ? builder.buildTransactional() : builder.build(0, -1);
     builder = null;
   }
 

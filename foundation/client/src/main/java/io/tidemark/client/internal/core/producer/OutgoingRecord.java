@@ -1,7 +1,10 @@
 package io.tidemark.client.internal.core.producer;
 
+import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
+import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.SingleRecordBatches;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -45,5 +48,11 @@ public final class OutgoingRecord extends SendQueueItem {
     this.headers = headers;
     this.callback = callback;
     this.bytes = RecordBatchBuilder.maxBytesForRecord(key, value, headers);
+  }
+
+  /** Returns a batch with only this record, or null if the record cannot meet the size limit. */
+  @Nullable ByteBuffer encodeAlone(Compression compression, int maxBatchBytes) {
+    return SingleRecordBatches.encode(
+        new Record(0, timestamp, key, value, headers), compression, maxBatchBytes);
   }
 }

@@ -13,6 +13,7 @@ import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.record.RecordBatchBuilder;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashMap;
@@ -64,6 +65,7 @@ final class PartitionBatchQueue {
   private final Deque<OutgoingBatch> inFlight = new ArrayDeque<>();
   private final Map<Long, OutgoingBatch> batchesByRequestId = new HashMap<>();
   private long producerId = -1;
+  private short producerEpoch;
   private boolean hasHadProducerId;
 
   /** The producer ID and epoch of the latest transaction, or null if none has begun. */
@@ -112,6 +114,7 @@ final class PartitionBatchQueue {
     OutgoingBatch last = unsent.peekLast();
     boolean fits =
         last != null
+            && !last.isSealed()
             && last.builder().estimatedBytesWith(record.bytes)
                 <= Math.min(targetBatchBytes(), maxBatchBytes);
     if (!fits && !mayStartBatch) {
@@ -126,6 +129,11 @@ final class PartitionBatchQueue {
     }
     last.add(record);
     return true;
+  }
+
+  /** Adds a record that is already encoded in a batch of its own. */
+  void addEncoded(OutgoingRecord record, ByteBuffer batch, long now) {
+    unsent.add(new OutgoingBatch(record, batch, now));
   }
 
   /**
@@ -169,6 +177,7 @@ final class PartitionBatchQueue {
   /** Switches to a new producer ID, whose sequence numbers start at 0. */
   void setProducerId(long newProducerId) {
     producerId = newProducerId;
+    producerEpoch = 0;
     hasHadProducerId = true;
     nextSequence = 0;
     hasSequenceGap = false;
@@ -181,6 +190,7 @@ final class PartitionBatchQueue {
    */
   void beginTransaction(TransactionalProducer producer) {
     setProducerId(producer.producerId());
+    producerEpoch = producer.epoch();
     transaction = producer;
     leaderKnowsProducer = true;
   }
@@ -243,16 +253,17 @@ final class PartitionBatchQueue {
     }
     while (maySendNext(flushing, now)) {
       OutgoingBatch batch = unsent.poll();
-      if (idempotent) {
-        batch
-            .builder()
-            .setProducer(producerId, transaction == null ? 0 : transaction.epoch(), nextSequence);
+      if (!batch.isSealed()) {
+        // A flush sends a batch before it is full, so it lowers the size estimate only gradually.
+        lastBatchBytes =
+            Math.max(batch.builder().estimatedBytes(), flushing ? lastBatchBytes * 7 / 8 : 0);
+        lastRecordCount = batch.recordCount();
       }
-      // A flush sends a batch before it is full, so it lowers the size estimate only gradually.
-      lastBatchBytes =
-          Math.max(batch.builder().estimatedBytes(), flushing ? lastBatchBytes * 7 / 8 : 0);
-      lastRecordCount = batch.recordCount();
-      batch.seal(transaction != null);
+      if (idempotent) {
+        batch.seal(producerId, producerEpoch, nextSequence, transaction != null);
+      } else {
+        batch.seal(-1, (short) -1, -1, /* isTransactional= */ false);
+      }
       nextSequence = (int) ((nextSequence + (long) batch.recordCount()) & Integer.MAX_VALUE);
       sendBatch(batch, partitionId, now, effects);
       inFlight.add(batch);
@@ -301,7 +312,10 @@ final class PartitionBatchQueue {
    * time has passed or it is being flushed.
    */
   private boolean isReady(OutgoingBatch batch, boolean flushing, long now) {
-    boolean isFull = unsent.size() > 1 || batch.builder().estimatedBytes() >= targetBatchBytes();
+    boolean isFull =
+        unsent.size() > 1
+            || batch.isSealed()
+            || batch.builder().estimatedBytes() >= targetBatchBytes();
     boolean hasWaited = flushing || now - batch.createdAt >= settings.linger().toNanos();
     // A batch that is not full waits while another is in flight. Under load, fewer small batches
     // make all of them faster. At the end of a transaction no record follows, so waiting gains

@@ -8,6 +8,7 @@ import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords
 import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
 import io.tidemark.client.internal.core.producer.ProducerEffect.RequestMetadata;
 import io.tidemark.client.internal.core.producer.ProducerEffect.RequestProducerId;
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TransactionalProducer;
@@ -16,6 +17,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.retry.RetryState;
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -174,16 +176,19 @@ public final class ProducerCore {
   /** Chooses the record's partition and appends the record to a batch, unless it is too large. */
   private List<ProducerEffect> append(OutgoingRecord record, long now) {
     int partition = partitioner.choose(record, partitionCount, hasLeader);
-    if (record.bytes > maxBatchBytes) {
-      String reason =
-          ("the record needs %s bytes, but the limit is %s; it follows from the topic's max-message-bytes, and from"
-                  + " akka.remote.artery.advanced.maximum-frame-size on this client and the brokers")
-              .formatted(record.bytes, maxBatchBytes);
-      return List.of(rejectionOf(record, partition, ErrorCode.MESSAGE_TOO_LARGE, reason));
-    }
     // When the sticky partition would need a new batch, records without a key move on (KIP-480).
     boolean mayStartBatch = !Partitioner.usesStickyPartition(record);
-    if (!queues.get(partition).add(record, maxBatchBytes, mayStartBatch, now)) {
+    if (mayExceedLimit(record)) {
+      ByteBuffer batch = record.encodeAlone(settings.compression(), maxBatchBytes);
+      if (batch == null) {
+        return List.of(
+            rejectionOf(record, partition, ErrorCode.MESSAGE_TOO_LARGE, tooLargeReason(record)));
+      }
+      if (!mayStartBatch) {
+        partition = partitioner.advanceStickyPartition(partitionCount, hasLeader);
+      }
+      queues.get(partition).addEncoded(record, batch, now);
+    } else if (!queues.get(partition).add(record, maxBatchBytes, mayStartBatch, now)) {
       partition = partitioner.advanceStickyPartition(partitionCount, hasLeader);
       queues.get(partition).add(record, maxBatchBytes, true, now);
     }
@@ -195,6 +200,25 @@ public final class ProducerCore {
     List<ProducerEffect> effects = new ArrayList<>();
     sendDueBatches(queue, partition, now, effects);
     return effects;
+  }
+
+  /**
+   * Returns whether only encoding the record shows if it fits into a batch. That includes a record
+   * somewhat below the limit, because compression enlarges random bytes.
+   */
+  private boolean mayExceedLimit(OutgoingRecord record) {
+    int margin = settings.compression() == Compression.NONE ? 0 : maxBatchBytes / 4;
+    return record.bytes > maxBatchBytes - margin;
+  }
+
+  private String tooLargeReason(OutgoingRecord record) {
+    String compression =
+        settings.compression() == Compression.NONE
+            ? "the producer does not compress (tidemark.producer.compression)"
+            : "it does not fit with %s either".formatted(settings.compression());
+    return ("the record needs %s bytes, but the limit is %s, and %s; the limit follows from the topic's max-message-bytes, and from"
+            + " akka.remote.artery.advanced.maximum-frame-size on this client and the brokers")
+        .formatted(record.bytes, maxBatchBytes, compression);
   }
 
   private boolean hasLeader(int partition) {

@@ -21,6 +21,8 @@ import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.record.RecordBatches;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
@@ -528,6 +530,36 @@ class ProducerCoreTest {
     assertEquals(ErrorCode.MESSAGE_TOO_LARGE, failed.error());
     assertTrue(failed.reason().contains("1000"), failed.reason());
     assertFalse(failed.mayBeWritten());
+  }
+
+  @Test
+  void a_record_that_fits_only_when_compressed_is_sent_alone_and_in_order() {
+    ProducerFixture zstd = ProducerFixture.ready(ProducerFixture.compressing(Compression.ZSTD));
+    zstd.setLeader(1, /* epoch= */ 1, /* maxBatchBytes= */ 1_000);
+
+    zstd.send("before");
+    zstd.send("x".repeat(1_500));
+    zstd.send("after");
+    zstd.send("y".repeat(1_500));
+
+    List<SendBatch> sent = zstd.drainSentBatches();
+    assertEquals(List.of(1, 2, 3, 4), sequences(sent));
+    RecordBatch large =
+        RecordBatches.validateProduced(sent.get(1).request().batches(), 1_000).get(0);
+    assertEquals(77, large.producerId());
+    assertEquals(1_500, large.records().get(0).requireValue().remaining());
+  }
+
+  @Test
+  void a_record_that_fits_only_when_compressed_belongs_to_its_transaction() {
+    ProducerFixture zstd = ProducerFixture.ready(ProducerFixture.compressing(Compression.ZSTD));
+    zstd.core.beginTransaction(new TransactionalProducer("id", 5, (short) 3, false));
+
+    zstd.send("x".repeat(2 << 20));
+
+    RecordBatch large = batchOf(zstd.drainSentBatches().get(0));
+    assertTrue(large.isTransactional());
+    assertEquals(3, large.producerEpoch());
   }
 
   @Test

@@ -63,12 +63,21 @@ public final class ProducerFixture {
     return settingsWith(64 * 1024, millis);
   }
 
+  static ProducerCoreSettings compressing(Compression compression) {
+    return settingsWith(64 * 1024, 5, compression);
+  }
+
   private static ProducerCoreSettings settingsWith(int batchBytes, long millis) {
+    return settingsWith(batchBytes, millis, Compression.NONE);
+  }
+
+  private static ProducerCoreSettings settingsWith(
+      int batchBytes, long millis, Compression compression) {
     return new ProducerCoreSettings(
         Acks.ALL,
         batchBytes,
         Duration.ofMillis(millis),
-        Compression.NONE,
+        compression,
         Duration.ofSeconds(120),
         Duration.ofSeconds(5),
         Duration.ofMillis(50));
