@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.common.Acks;
+import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.dispatch.FailureCauses;
@@ -13,10 +14,13 @@ import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.jspecify.annotations.Nullable;
+import java.util.function.Supplier;
+import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 
 /**
@@ -38,7 +42,12 @@ final class BadRecordHandler {
   private static final int MAX_REASON_LENGTH = 1_000;
 
   private final ConsumerSettings<?, ?> settings;
-  private @Nullable Producer<ByteBuffer, ByteBuffer> deadLetterProducer;
+
+  /** Guarded by this object, because a dead letter is sent again on a producer's thread. */
+  private final Map<Compression, Producer<ByteBuffer, ByteBuffer>> deadLetterProducers =
+      new EnumMap<>(Compression.class);
+
+  private boolean isClosed;
   private long lastLoggedAtNanos = System.nanoTime() - LOG_INTERVAL_NANOS;
   private long suppressedCount;
 
@@ -59,30 +68,55 @@ final class BadRecordHandler {
       ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
     logRateLimited(
         "Sending a record to dead-letter topic " + settings.validated().deadLetterTopic(), failure);
-    if (deadLetterProducer == null) {
-      deadLetterProducer =
-          Producer.create(
-              ProducerSettings.create(
-                      settings.client(), Serializer.byteBuffer(), Serializer.byteBuffer())
-                  // With the application's transactional ID, the two producers would fence each
-                  // other.
-                  .withTransactionalId("")
-                  .withAcks(Acks.ALL));
-    }
     List<Header> headers = new ArrayList<>(record.headers());
     headers.add(header("tidemark.topic", record.topic()));
     headers.add(header("tidemark.partition", record.partition()));
     headers.add(header("tidemark.offset", record.offset()));
     headers.add(header("tidemark.timestamp", record.timestamp()));
     headers.add(header("tidemark.failure", reasonOf(failure)));
-    Producer<ByteBuffer, ByteBuffer> producer = deadLetterProducer;
-    return producer
-        .send(toDeadLetter(record, headers))
-        .exceptionallyCompose(
-            thrown ->
-                isTooLarge(thrown)
-                    ? producer.send(toDeadLetter(record, record.headers()))
-                    : CompletableFuture.failedFuture(thrown));
+    return orIfTooLarge(
+        sendCompressingIfNeeded(toDeadLetter(record, headers)),
+        () -> sendCompressingIfNeeded(toDeadLetter(record, record.headers())));
+  }
+
+  /**
+   * Sends a dead letter, and compresses it if it is too large otherwise, because its original may
+   * have been compressed. Which codec gives the smaller result depends on the data.
+   */
+  private CompletionStage<RecordMetadata> sendCompressingIfNeeded(
+      ProducerRecord<ByteBuffer, ByteBuffer> deadLetter) {
+    CompletionStage<RecordMetadata> sent = send(deadLetter, UnaryOperator.identity());
+    for (Compression codec : List.of(Compression.ZSTD, Compression.GZIP)) {
+      sent = orIfTooLarge(sent, () -> send(deadLetter, it -> it.withCompression(codec)));
+    }
+    return sent;
+  }
+
+  private synchronized CompletionStage<RecordMetadata> send(
+      ProducerRecord<ByteBuffer, ByteBuffer> deadLetter,
+      UnaryOperator<ProducerSettings<ByteBuffer, ByteBuffer>> adjustment) {
+    if (isClosed) {
+      return CompletableFuture.failedFuture(new IllegalStateException("the consumer has stopped"));
+    }
+    ProducerSettings<ByteBuffer, ByteBuffer> producerSettings =
+        adjustment.apply(
+            ProducerSettings.create(
+                    settings.client(), Serializer.byteBuffer(), Serializer.byteBuffer())
+                // With the application's transactional ID, the two producers would fence each
+                // other.
+                .withTransactionalId("")
+                .withAcks(Acks.ALL));
+    return deadLetterProducers
+        .computeIfAbsent(
+            producerSettings.validated().core().compression(),
+            codec -> Producer.create(producerSettings))
+        .send(deadLetter);
+  }
+
+  private static CompletionStage<RecordMetadata> orIfTooLarge(
+      CompletionStage<RecordMetadata> sent, Supplier<CompletionStage<RecordMetadata>> nextAttempt) {
+    return sent.exceptionallyCompose(
+        thrown -> isTooLarge(thrown) ? nextAttempt.get() : CompletableFuture.failedFuture(thrown));
   }
 
   /**
@@ -129,9 +163,8 @@ final class BadRecordHandler {
     suppressedCount = 0;
   }
 
-  void close() {
-    if (deadLetterProducer != null) {
-      deadLetterProducer.close();
-    }
+  synchronized void close() {
+    isClosed = true;
+    deadLetterProducers.values().forEach(Producer::close);
   }
 }
