@@ -27,6 +27,7 @@ import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.Compression;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
@@ -34,6 +35,7 @@ import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.BeforeAll;
@@ -101,9 +103,11 @@ class ProducingExamplesTest {
 
   @Test
   void the_supervision_example_resumes_after_an_oversized_record_is_rejected() {
-    Order oversized = new Order("customer-9", "x".repeat(2_000_000));
+    Order oversized = new Order("customer-9", "x".repeat(17 << 20));
     List<Order> orders = List.of(ORDERS.get(0), oversized, new Order("customer-10", "coffee"));
     // docs: supervision
+    Set<ErrorCode> invalid =
+        Set.of(ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.INVALID_RECORD, ErrorCode.INVALID_TIMESTAMP);
     CompletionStage<Done> written =
         Source.from(orders)
             .map(order -> new ProducerRecord<>("orders", order.customer(), order))
@@ -112,7 +116,8 @@ class ProducingExamplesTest {
             .withAttributes(
                 ActorAttributes.withSupervisionStrategy(
                     failure ->
-                        failure instanceof ProducerException refused && !refused.mayBeWritten()
+                        failure instanceof ProducerException refused
+                                && invalid.contains(refused.error())
                             ? Supervision.resume()
                             : Supervision.stop()))
             .runWith(Sink.ignore(), system);

@@ -161,7 +161,7 @@ final class RecordSender<K, V> {
     String topic = record.topic();
     int partition = record.partition();
     if (record.headers().size() > RecordReader.MAX_HEADERS) {
-      // Reject the record here, because the leader would reject its whole batch.
+      // Reject the record here, which saves the requests that would find it in its batch.
       throw new ProducerException(
           ErrorCode.MESSAGE_TOO_LARGE,
           topic,

@@ -13,7 +13,7 @@ public final class ModelLog {
   private static final int BATCHES_PER_PRODUCER = 5;
 
   /** A leader knows this many batches of each producer. */
-  private record Appended(long producerId, int sequence, int count, long offset) {}
+  private record Appended(long producerId, short epoch, int sequence, int count, long offset) {}
 
   private final List<Long> tokens = new ArrayList<>();
   private final List<Appended> batches = new ArrayList<>();
@@ -35,20 +35,32 @@ public final class ModelLog {
     List<Appended> known =
         batches.stream().filter(it -> it.producerId() == batch.producerId()).toList();
     if (batch.hasProducerId() && !known.isEmpty()) {
+      short lastEpoch = known.getLast().epoch();
+      if (batch.producerEpoch() < lastEpoch) {
+        return new AppendResult(ErrorCode.INVALID_PRODUCER_EPOCH, -1, -1);
+      }
       for (Appended it :
           known.subList(Math.max(0, known.size() - BATCHES_PER_PRODUCER), known.size())) {
-        if (it.sequence() == batch.baseSequence() && it.count() == batch.recordCount()) {
+        if (it.epoch() == batch.producerEpoch()
+            && it.sequence() == batch.baseSequence()
+            && it.count() == batch.recordCount()) {
           return new AppendResult(ErrorCode.NONE, it.offset(), it.offset() + it.count());
         }
       }
       Appended last = known.get(known.size() - 1);
-      if (batch.baseSequence() != last.sequence() + last.count()) {
+      int expected = batch.producerEpoch() > lastEpoch ? 0 : last.sequence() + last.count();
+      if (batch.baseSequence() != expected) {
         return new AppendResult(ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER, -1, -1);
       }
     }
     long offset = tokens.size();
     batches.add(
-        new Appended(batch.producerId(), batch.baseSequence(), batch.recordCount(), offset));
+        new Appended(
+            batch.producerId(),
+            batch.producerEpoch(),
+            batch.baseSequence(),
+            batch.recordCount(),
+            offset));
     tokens.addAll(batchTokens);
     return new AppendResult(ErrorCode.NONE, offset, tokens.size());
   }

@@ -23,6 +23,7 @@ class ProducerModelTest {
     int acknowledged = 0;
     int failed = 0;
     int rejected = 0;
+    int failedAsInvalid = 0;
     for (int round = 0; round < ROUNDS; round++) {
       ProducerModel model = new ProducerModel(seeds.nextLong());
       try {
@@ -37,6 +38,7 @@ class ProducerModelTest {
       acknowledged += model.acknowledged;
       failed += model.failed;
       rejected += model.rejected;
+      failedAsInvalid += model.failedAsInvalid;
     }
     String done =
         "acknowledged %s, failed %s, refused %s".formatted(acknowledged, failed, rejected);
@@ -44,5 +46,6 @@ class ProducerModelTest {
     assertThat(acknowledged).as(done).isGreaterThan(ROUNDS);
     assertThat(failed).as(done).isGreaterThan(ROUNDS);
     assertThat(rejected).as(done).isGreaterThan(0);
+    assertThat(failedAsInvalid).isGreaterThan(ROUNDS);
   }
 }

@@ -36,7 +36,8 @@ import java.util.UUID;
 
 /**
  * A producer's core between an application that sends, and a cluster that answers, loses, changes
- * leaders and takes its time: all at random, from one seed. Checks each effect as it comes.
+ * leaders, rejects records and takes its time: all at random, from one seed. Checks each effect as
+ * it comes.
  */
 public final class ProducerModel {
   private static final int BROKERS = 3;
@@ -61,6 +62,17 @@ public final class ProducerModel {
   /** Nothing is given up then: each record succeeds, unless it is refused at once. */
   private final boolean neverTimesOut;
 
+  /** The share of records for which a leader rejects a batch. */
+  private final double invalidShare;
+
+  /** Whether leaders disagree on what they reject, as they do while a topic's settings change. */
+  private final boolean hasChangingRules;
+
+  /** Whether every request arrives in order and gets a response, so that no outcome is unknown. */
+  private final boolean isReliable;
+
+  private final Set<Long> invalid = new HashSet<>();
+
   private final ProducerCore core;
   private final ProducerMemoryLimiter memory = new ProducerMemoryLimiter(MEMORY);
   private final List<ModelLog> logs = new ArrayList<>();
@@ -80,19 +92,23 @@ public final class ProducerModel {
   public int acknowledged;
   public int failed;
   public int rejected;
+  public int failedAsInvalid;
 
   public ProducerModel(long seed) {
     random = new Random(seed);
     acks = happens(0.8) ? Acks.ALL : happens(0.5) ? Acks.LEADER : Acks.NONE;
     neverTimesOut = happens(0.5);
+    invalidShare = acks == Acks.NONE ? 0 : List.of(0.0, 0.03, 0.2, 0.9).get(random.nextInt(4));
+    isReliable = neverTimesOut && happens(0.3);
+    hasChangingRules = invalidShare > 0 && happens(0.5);
     ProducerCoreSettings settings =
         new ProducerCoreSettings(
             acks,
             random.nextBoolean() ? 1 : 1_024,
             Duration.ofMillis(random.nextInt(3) * 4),
-            Compression.NONE,
+            happens(0.8) ? Compression.NONE : Compression.SNAPPY,
             Duration.ofMillis(neverTimesOut ? 60_000 : 300 + random.nextInt(700)),
-            Duration.ofMillis(60),
+            Duration.ofMillis(isReliable ? 5_000 : 60),
             Duration.ofMillis(10));
     core = new ProducerCore("topic", settings, random.nextInt(100));
     int partitions = 1 + random.nextInt(3);
@@ -116,13 +132,13 @@ public final class ProducerModel {
           send(random.nextInt(logs.size() + (happens(0.02) ? 1 : 0)));
         }
       }
-      case 3, 4 -> deliverRequest(random.nextInt(BROKERS), true);
-      case 5 -> deliverResponse(true);
+      case 3, 4 -> deliverRequest(random.nextInt(BROKERS), !isReliable);
+      case 5 -> deliverResponse(!isReliable);
       case 6 -> commit(random.nextInt(logs.size()));
       case 7 -> advanceMillis(random.nextInt(happens(0.02) ? 400 : 20));
-      case 8 -> deliverMetadata(happens(0.3));
+      case 8 -> deliverMetadata(!isReliable && happens(0.3));
       default -> {
-        if (happens(0.2)) {
+        if (!isReliable && happens(0.2)) {
           changeLeader();
         } else if (happens(0.1)) {
           flush();
@@ -138,6 +154,9 @@ public final class ProducerModel {
     if (!memory.tryReserve(size)) {
       rejected++;
       return;
+    }
+    if (happens(invalidShare)) {
+      invalid.add(nextToken);
     }
     send(explicit, key, size);
   }
@@ -168,6 +187,11 @@ public final class ProducerModel {
     if (request == null || (mayFail && happens(0.05))) {
       return;
     }
+    if (mayFail && invalidShare > 0 && happens(0.05)) {
+      // Later requests overtake this one.
+      requests.get(broker).add(request);
+      return;
+    }
     int partition = request.request().partition().partition();
     ModelLog log = logs.get(partition);
     if (log.leader != broker) {
@@ -185,6 +209,14 @@ public final class ProducerModel {
         .isLessThanOrEqualTo(MAX_BATCH_BYTES);
     List<Long> tokens =
         batch.records().stream().map(Record::value).map(it -> it.getLong(it.position())).toList();
+    if (!(hasChangingRules && happens(0.3)) && tokens.stream().anyMatch(invalid::contains)) {
+      reject(request, ErrorCode.INVALID_RECORD);
+      return;
+    }
+    if (hasChangingRules && tokens.size() > 1 && happens(0.2)) {
+      reject(request, ErrorCode.MESSAGE_TOO_LARGE);
+      return;
+    }
     ModelLog.AppendResult verdict = log.append(batch, tokens);
     if (verdict.error() != ErrorCode.NONE) {
       reject(request, verdict.error());
@@ -288,8 +320,7 @@ public final class ProducerModel {
         onSucceeded(success);
       } else if (effect instanceof ProducerEffect.Failed failure) {
         lastFailure = failure;
-        assertTrue(
-            !neverTimesOut || IMMEDIATE_REJECTIONS.contains(failure.error()), failure.toString());
+        checkFailure(failure);
         for (long token : ProducerFixture.numbers(failure.records())) {
           settle(token, failure.partition(), false);
           failed++;
@@ -302,6 +333,20 @@ public final class ProducerModel {
         before.retainAll(unsettled.keySet());
         assertEquals(Set.of(), before, "not settled, and flushed");
       }
+    }
+  }
+
+  /** Checks that only invalid records fail, unless time has run out or an outcome is unknown. */
+  private void checkFailure(ProducerEffect.Failed failure) {
+    List<Long> tokens = ProducerFixture.numbers(failure.records());
+    if (failure.error() == ErrorCode.INVALID_RECORD) {
+      assertThat(tokens).as(failure.toString()).hasSize(1).isSubsetOf(invalid);
+      assertFalse(isReliable && failure.mayBeWritten(), failure.toString());
+      failedAsInvalid++;
+    } else if (IMMEDIATE_REJECTIONS.contains(failure.error())) {
+      assertThat(tokens).as(failure.toString()).hasSize(1);
+    } else if (neverTimesOut) {
+      assertTrue(invalidShare > 0 && !isReliable && failure.mayBeWritten(), failure.toString());
     }
   }
 

@@ -1,6 +1,8 @@
 package io.tidemark.client.internal.core.producer;
 
 import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
+import io.tidemark.common.Compression;
+import io.tidemark.internal.record.Record;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
@@ -10,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A batch of records that a producer is filling or sending to one partition, together with the
- * records' callbacks and the number of send attempts. Once the batch has been sent, its bytes do
- * not change until the producer knows whether it was written.
+ * records' callbacks and the number of send attempts. Bytes that have been sent are never modified,
+ * because a request may still use them. A batch that is split or gets new sequence numbers is
+ * encoded again.
  */
 final class OutgoingBatch {
   private final List<Object> callbacks;
@@ -26,8 +29,11 @@ final class OutgoingBatch {
 
   private long latestRequestId = -1;
 
-  /** How often the batch has been sent. Any of these attempts may have written it. */
+  /** How often the batch's current bytes have been sent. */
   private int attempts;
+
+  /** The number of attempts that no leader has certainly rejected. */
+  private int unresolvedAttempts;
 
   private long lastSentAt;
 
@@ -35,6 +41,7 @@ final class OutgoingBatch {
   private long baseOffset = -1;
 
   private boolean isCompleted;
+  private boolean followsInvalidRecord;
   private boolean isPartitionedByKey;
 
   OutgoingBatch(RecordBatchBuilder builder, int expectedRecords, long createdAt) {
@@ -49,6 +56,11 @@ final class OutgoingBatch {
     this.callbacks = new ArrayList<>(1);
     this.createdAt = createdAt;
     track(record);
+  }
+
+  private OutgoingBatch(List<Object> callbacks, long createdAt) {
+    this.callbacks = new ArrayList<>(callbacks);
+    this.createdAt = createdAt;
   }
 
   void add(OutgoingRecord record) {
@@ -86,6 +98,7 @@ final class OutgoingBatch {
    * @param producerId −1 for a batch without sequence numbers, like the epoch and the sequence
    */
   void seal(long producerId, short epoch, int baseSequence, boolean isTransactional) {
+    forgetAttempts();
     if (builder == null) {
       bytes =
           RecordBatch.at(bytes(), 0)
@@ -95,6 +108,46 @@ final class OutgoingBatch {
     builder.setProducer(producerId, epoch, baseSequence);
     bytes = isTransactional ? builder.buildTransactional() : builder.build(0, -1);
     builder = null;
+  }
+
+  /**
+   * Moves the first records of this sealed batch into a new batch. All records keep their sequence
+   * numbers. This object keeps the last records, because a flush may be waiting for it.
+   */
+  OutgoingBatch splitOff(int count, Compression compression) {
+    RecordBatch whole = RecordBatch.at(bytes(), 0);
+    List<Record> records = whole.records();
+    OutgoingBatch first = new OutgoingBatch(callbacks.subList(0, count), createdAt);
+    first.isPartitionedByKey = isPartitionedByKey;
+    first.reservedBytes = reservedBytes * count / records.size();
+    first.bytes = encodePart(whole, records.subList(0, count), compression);
+    callbacks.subList(0, count).clear();
+    reservedBytes -= first.reservedBytes;
+    bytes = encodePart(whole, records.subList(count, records.size()), compression);
+    forgetAttempts();
+    return first;
+  }
+
+  private static ByteBuffer encodePart(
+      RecordBatch whole, List<Record> part, Compression compression) {
+    int expectedBytes = (int) ((long) whole.sizeInBytes() * part.size() / whole.recordCount());
+    RecordBatchBuilder encoder = new RecordBatchBuilder(compression, expectedBytes);
+    part.forEach(it -> encoder.append(it.timestamp(), it.key(), it.value(), it.headers()));
+    if (whole.hasProducerId()) {
+      // A producer's batch has the base offset 0, so a record's offset is its index.
+      int sequence = (int) ((whole.baseSequence() + part.getFirst().offset()) & Integer.MAX_VALUE);
+      encoder.setProducer(whole.producerId(), whole.producerEpoch(), sequence);
+    }
+    return whole.isTransactional() ? encoder.buildTransactional() : encoder.build(0, -1);
+  }
+
+  private void forgetAttempts() {
+    attempts = 0;
+    unresolvedAttempts = 0;
+  }
+
+  int baseSequence() {
+    return RecordBatch.at(bytes(), 0).baseSequence();
   }
 
   ByteBuffer bytes() {
@@ -109,6 +162,17 @@ final class OutgoingBatch {
     latestRequestId = requestId;
     lastSentAt = now;
     attempts++;
+    unresolvedAttempts++;
+  }
+
+  /** Records that one of the attempts has certainly not written the batch. */
+  void recordRejection() {
+    unresolvedAttempts--;
+  }
+
+  /** Returns whether an attempt may have written the batch, or may still write it. */
+  boolean hasUnresolvedAttempts() {
+    return unresolvedAttempts > 0;
   }
 
   long latestRequestId() {
@@ -134,6 +198,15 @@ final class OutgoingBatch {
 
   boolean isWritten() {
     return baseOffset >= 0;
+  }
+
+  /** Records that this batch must be sent again, because an earlier record was invalid. */
+  void markFollowsInvalidRecord() {
+    followsInvalidRecord = true;
+  }
+
+  boolean followsInvalidRecord() {
+    return followsInvalidRecord;
   }
 
   int recordCount() {

@@ -16,9 +16,11 @@ import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -37,6 +39,12 @@ import org.jspecify.annotations.Nullable;
  * numbers, so the queue waits for the outstanding batches and then continues with a new producer ID
  * (KIP-360). Neither applies in a transaction, whose sequence numbers must start at 0, and where a
  * permanent failure also fails the remaining batches.
+ *
+ * <p>A leader rejects a whole batch if one record is invalid. The queue then sends one batch at a
+ * time, and halves the rejected batch until the invalid record is alone. Records keep their
+ * sequence numbers meanwhile, so that an earlier attempt and a half can never both be written. The
+ * records behind the invalid one get new sequence numbers, in a new producer epoch, only when it is
+ * certain that they cannot be written with their old ones.
  */
 final class PartitionBatchQueue {
   static final int MAX_IN_FLIGHT = 5;
@@ -48,6 +56,25 @@ final class PartitionBatchQueue {
   private static final int MAX_BATCH_BYTES = 1 << 20;
 
   private static final long MAX_BACKOFF_NANOS = SECONDS.toNanos(1);
+
+  /**
+   * After this time without an acknowledgement, the leader may have forgotten the producer, and
+   * would then accept the batches behind a rejected one.
+   */
+  private static final long MAX_IDLE_NANOS = SECONDS.toNanos(10);
+
+  /** The errors that one record or the batch's size can cause, while other records are valid. */
+  private static final Set<ErrorCode> RECORD_ERRORS =
+      EnumSet.of(
+          ErrorCode.MESSAGE_TOO_LARGE, ErrorCode.INVALID_RECORD, ErrorCode.INVALID_TIMESTAMP);
+
+  /** The other errors that a leader returns only before it has appended the batch. */
+  private static final Set<ErrorCode> ERRORS_BEFORE_APPEND =
+      EnumSet.of(
+          ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER,
+          ErrorCode.NOT_ENOUGH_REPLICAS,
+          ErrorCode.LEADER_NOT_AVAILABLE,
+          ErrorCode.DISK_FULL);
 
   /**
    * Whether batches carry sequence numbers. These prevent duplicates only with acks=all, and would
@@ -85,6 +112,17 @@ final class PartitionBatchQueue {
    * reject that one forever.
    */
   private boolean leaderKnowsProducer;
+
+  private long lastAcknowledgedAt;
+
+  /** Whether only the oldest batch in flight is sent, because the others cannot be written yet. */
+  private boolean sendsOnlyOldest;
+
+  /** How many of the oldest records an attempt may have written before their batch was split. */
+  private int doubtfulRecords;
+
+  /** Whether the oldest batch has the sequence number of an invalid record that it replaces. */
+  private boolean isReplacingInvalidRecord;
 
   private long retryAt;
   private long failingSince = NEVER;
@@ -213,6 +251,8 @@ final class PartitionBatchQueue {
     leaderId = -1;
     leaderEpoch = -1;
     leaderKnowsProducer = false;
+    // The new log would accept any of the batches as the producer's first.
+    sendsOnlyOldest = idempotent && !inFlight.isEmpty();
   }
 
   /**
@@ -248,8 +288,11 @@ final class PartitionBatchQueue {
     if (needsResend) {
       needsResend = false;
       inFlight.stream()
-          .filter(b -> !b.isWritten())
+          .filter(this::awaitsResponse)
           .forEach(b -> sendBatch(b, partitionId, now, effects));
+    }
+    if (transaction == null && inFlight.isEmpty() && now - lastAcknowledgedAt > MAX_IDLE_NANOS) {
+      leaderKnowsProducer = false;
     }
     while (maySendNext(flushing, now)) {
       OutgoingBatch batch = unsent.poll();
@@ -268,6 +311,11 @@ final class PartitionBatchQueue {
       sendBatch(batch, partitionId, now, effects);
       inFlight.add(batch);
     }
+  }
+
+  /** Returns whether a batch in flight is sent again if its latest attempt does not succeed. */
+  private boolean awaitsResponse(OutgoingBatch batch) {
+    return !batch.isWritten() && (!sendsOnlyOldest || batch == inFlight.peek());
   }
 
   /**
@@ -293,10 +341,17 @@ final class PartitionBatchQueue {
   }
 
   private boolean maySendNext(boolean flushing, long now) {
-    return !unsent.isEmpty()
-        && inFlight.size() < (idempotent && !leaderKnowsProducer ? 1 : maxInFlight)
+    OutgoingBatch next = unsent.peek();
+    if (next == null) {
+      return false;
+    }
+    // A batch that follows an invalid record often has one, too. If the batches behind it were sent
+    // again for each invalid record, the cost would be out of all proportion.
+    boolean isSentAlone =
+        sendsOnlyOldest || next.followsInvalidRecord() || (idempotent && !leaderKnowsProducer);
+    return inFlight.size() < (isSentAlone ? 1 : maxInFlight)
         && hasUsableProducerId()
-        && isReady(unsent.peek(), flushing, now);
+        && isReady(next, flushing, now);
   }
 
   /**
@@ -351,29 +406,145 @@ final class PartitionBatchQueue {
       return response.error() != ErrorCode.NONE;
     }
     if (response.error() == ErrorCode.NONE) {
-      batch.markWritten(response.baseOffset());
-      failingSince = NEVER;
-      leaderKnowsProducer = true;
-      forgetRequestIds(batch);
-      if (batch != inFlight.peek() && !needsResend) {
-        // The leader responds in order, so the response to an older batch was lost.
-        scheduleRetry(now);
-      }
-      completeWrittenBatches(effects);
+      handleAcknowledgement(batch, response.baseOffset(), now, effects);
       return false;
     }
-    if (requestId != batch.latestRequestId()) {
+    boolean isRecordError = RECORD_ERRORS.contains(response.error());
+    if (isRecordError || ERRORS_BEFORE_APPEND.contains(response.error())) {
+      batchesByRequestId.remove(requestId);
+      batch.recordRejection();
+    }
+    // While only the oldest batch is sent, the others get another attempt when their turn comes.
+    boolean isSuperseded = sendsOnlyOldest && (batch != inFlight.peek() || needsResend);
+    if (requestId != batch.latestRequestId() || isSuperseded) {
       return false;
+    }
+    if (isRecordError) {
+      sendsOnlyOldest = true;
+      if (batch == inFlight.peek()) {
+        handleRecordError(batch, response, effects);
+      }
+      return true;
     }
     // This batch may only have overtaken an earlier one, in which case resending both succeeds.
     boolean mayHaveOvertaken =
         response.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER && batch != inFlight.peek();
     if (response.error().isRetriable() || mayHaveOvertaken) {
       scheduleRetry(now);
+    } else if (sendsOnlyOldest
+        && hasSequenceGap
+        && response.error() == ErrorCode.OUT_OF_ORDER_SEQUENCE_NUMBER
+        && !mayOldestBeWritten()) {
+      // The batch's only fault is the gap before it.
+      renumberBatchesInFlight(effects);
+    } else if (doubtfulRecords > 0) {
+      String reason =
+          "the leader rejected the record's batch after an attempt with an unknown outcome; then: "
+              + response.message();
+      failBatch(batch, response.error(), /* mayBeWritten= */ true, reason, effects);
     } else {
       failBatch(batch, response.error(), batch.attempts() > 1, response.message(), effects);
     }
     return true;
+  }
+
+  private void handleAcknowledgement(
+      OutgoingBatch batch, long baseOffset, long now, List<ProducerEffect> effects) {
+    batch.markWritten(baseOffset);
+    failingSince = NEVER;
+    leaderKnowsProducer = true;
+    lastAcknowledgedAt = now;
+    forgetRequestIds(batch);
+    if (batch != inFlight.peek()) {
+      if (!needsResend) {
+        // The leader responds in order, so the response to an older batch was lost.
+        scheduleRetry(now);
+      }
+      return;
+    }
+    // A part of a split batch has used its sequence numbers, so the whole was not written.
+    doubtfulRecords = idempotent ? 0 : Math.max(0, doubtfulRecords - batch.recordCount());
+    if (isReplacingInvalidRecord) {
+      renumberBatchesInFlight(effects);
+    } else {
+      completeWrittenBatches(effects);
+    }
+  }
+
+  /** Halves the oldest batch, which the leader has rejected, or fails its only record. */
+  private void handleRecordError(
+      OutgoingBatch batch, ProduceResponse response, List<ProducerEffect> effects) {
+    failingSince = NEVER;
+    if (batch.recordCount() > 1) {
+      if (batch.hasUnresolvedAttempts()) {
+        doubtfulRecords = Math.max(doubtfulRecords, batch.recordCount());
+      }
+      splitOldest(batch.recordCount() / 2);
+      return;
+    }
+    boolean mayBeWritten = mayOldestBeWritten();
+    boolean mayRenumber = idempotent && transaction == null;
+    if (mayRenumber && doubtfulRecords > 1 && !batch.hasUnresolvedAttempts() && !hasSequenceGap) {
+      removeFailed(batch, response.error(), mayBeWritten, response.message(), effects);
+      replaceInvalidRecord(batch.baseSequence());
+    } else if (mayRenumber && !mayBeWritten) {
+      // No batch will ever have this sequence number, so none of the later ones can be written.
+      removeFailed(batch, response.error(), mayBeWritten, response.message(), effects);
+      renumberBatchesInFlight(effects);
+    } else {
+      failBatch(batch, response.error(), mayBeWritten, response.message(), effects);
+    }
+  }
+
+  private boolean mayOldestBeWritten() {
+    return doubtfulRecords > 0 || inFlight.getFirst().hasUnresolvedAttempts();
+  }
+
+  /** Makes the first records of the oldest batch a batch of their own, which is sent next. */
+  private void splitOldest(int count) {
+    OutgoingBatch whole = inFlight.getFirst();
+    forgetRequestIds(whole);
+    inFlight.addFirst(whole.splitOff(count, settings.compression()));
+    needsResend = true;
+  }
+
+  /**
+   * Sends the next record with the sequence number of an invalid record that began a split batch.
+   * That batch has an attempt with an unknown outcome, which a leader with another limit or clock
+   * may have accepted. If the leader accepts the replacement, that attempt can never succeed.
+   */
+  private void replaceInvalidRecord(int sequence) {
+    if (inFlight.getFirst().recordCount() > 1) {
+      splitOldest(1);
+    }
+    inFlight.getFirst().seal(producerId, producerEpoch, sequence, /* isTransactional= */ false);
+    isReplacingInvalidRecord = true;
+    needsResend = true;
+  }
+
+  /**
+   * Queues the batches in flight again, to be sent in a new producer epoch. The caller must know
+   * that they cannot be written with their current sequence numbers. Unlike a new producer ID, a
+   * new epoch needs no controller, and takes no further place among the producers that the leader
+   * remembers.
+   */
+  private void renumberBatchesInFlight(List<ProducerEffect> effects) {
+    batchesByRequestId.clear();
+    for (OutgoingBatch batch : inFlight.reversed()) {
+      if (!batch.isWritten()) {
+        batch.markFollowsInvalidRecord();
+        unsent.addFirst(batch);
+      }
+    }
+    inFlight.removeIf(batch -> !batch.isWritten());
+    isReplacingInvalidRecord = false;
+    hasSequenceGap = producerEpoch == Short.MAX_VALUE;
+    if (!hasSequenceGap) {
+      producerEpoch++;
+      nextSequence = 0;
+      leaderKnowsProducer = false;
+    }
+    completeWrittenBatches(effects);
   }
 
   /**
@@ -402,6 +573,8 @@ final class PartitionBatchQueue {
         pool.release(batch.bytes().array());
       }
     }
+    sendsOnlyOldest &= !inFlight.isEmpty();
+    needsResend |= sendsOnlyOldest;
     maybeResetProducerId();
   }
 
@@ -426,12 +599,23 @@ final class PartitionBatchQueue {
       boolean mayBeWritten,
       String reason,
       List<ProducerEffect> effects) {
+    removeFailed(batch, error, mayBeWritten, reason, effects);
+    hasSequenceGap = true;
+    completeWrittenBatches(effects);
+  }
+
+  private void removeFailed(
+      OutgoingBatch batch,
+      ErrorCode error,
+      boolean mayBeWritten,
+      String reason,
+      List<ProducerEffect> effects) {
     forgetRequestIds(batch);
     inFlight.remove(batch);
     failingSince = NEVER;
+    doubtfulRecords = Math.max(0, doubtfulRecords - batch.recordCount());
+    isReplacingInvalidRecord = false;
     effects.add(new Failed(batch.complete(), error, partition, mayBeWritten, reason));
-    hasSequenceGap = true;
-    completeWrittenBatches(effects);
   }
 
   /**
@@ -461,7 +645,8 @@ final class PartitionBatchQueue {
     } else {
       for (OutgoingBatch batch : inFlight) {
         needsResend |=
-            !batch.isWritten() && now - batch.lastSentAt() >= settings.requestTimeout().toNanos();
+            awaitsResponse(batch)
+                && now - batch.lastSentAt() >= settings.requestTimeout().toNanos();
       }
     }
     maybeResetProducerId();
