@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With {@code acks = all}, an acknowledged record is written exactly once, despite retries and
  * leader changes. Records that one thread sends to a partition are written in that order.
- * Unacknowledged records occupy at most {@code buffer-memory} in total.
+ * Unacknowledged records occupy at most {@code buffer-memory} in total, and no topic or partition
+ * can fill it and stop the others.
  *
  * <p>A record fails with {@link ProducerException} if it is rejected or is not acknowledged within
  * the delivery timeout, and with {@link SerializationException} if its key or value cannot be

@@ -157,6 +157,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     this.produceResponseAdapter =
         context.messageAdapter(ReplicaMessage.Reply.class, ProduceResponseReceived::new);
     timers.startSingleTimer(new RefreshMetadata(), core.metadataMaxAge());
+    // If missing topics have filled their part of the buffer, no record arrives before this lookup.
+    nodes.describe(topic, metadataAdapter);
   }
 
   /**
@@ -263,6 +265,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       metadataOffset = metadata.metadataOffset();
     }
     brokerAddresses = metadata.brokers();
+    results.accounts().updatePartitions(metadata.partitions());
     core.offerFirstProducerId(firstProducerId.get());
     topicDiscovery.handleMetadata(topic, metadata.topicId() != null, now());
 

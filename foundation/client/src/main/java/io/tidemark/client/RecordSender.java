@@ -6,7 +6,9 @@ import io.tidemark.client.internal.KeyValueSerialization;
 import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.core.producer.SendQueueItem;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
+import io.tidemark.client.internal.producer.ProducerMemoryLimiter.Account;
 import io.tidemark.client.internal.producer.SendQueue;
+import io.tidemark.client.internal.producer.TopicBufferAccounts;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
@@ -76,7 +78,11 @@ final class RecordSender<K, V> {
     this.client = settings.client();
     this.clock = ProducerClock.get(client.system());
     this.completionQueue = client.pool().newLane();
-    this.memory = new ProducerMemoryLimiter(settings.validated().bufferMemory());
+    this.memory =
+        new ProducerMemoryLimiter(
+            settings.validated().bufferMemory(),
+            // A transaction waits for all of its destinations, and may need the whole buffer.
+            /* hasShares= */ settings.validated().transactionalId().isEmpty());
   }
 
   /**
@@ -112,10 +118,12 @@ final class RecordSender<K, V> {
       ProducerRecord<K, V> record, Object callback, @Nullable OpenTransaction transaction) {
     try {
       OutgoingRecord outgoing = serialize(record, callback);
-      if (!memory.tryReserve(outgoing.bytes)) {
+      TopicWriter writer = writerFor(record, transaction);
+      Account account = writer.results().accounts().assignAccount(outgoing);
+      if (!memory.tryReserve(account, outgoing.bytes)) {
         return reservationFailure(record, outgoing.bytes);
       }
-      return enqueue(record, outgoing, transaction);
+      return enqueue(record, outgoing, writer, transaction);
     } catch (RuntimeException e) {
       return e;
     }
@@ -131,8 +139,10 @@ final class RecordSender<K, V> {
       @Nullable OpenTransaction transaction) {
     PendingSend pendingSend = newPendingSend(transactionCallback);
     OutgoingRecord outgoing;
+    TopicWriter writer;
     try {
       outgoing = serialize(record, pendingSend);
+      writer = writerFor(record, transaction);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
     }
@@ -140,13 +150,14 @@ final class RecordSender<K, V> {
       return CompletableFuture.failedFuture(reservationFailure(record, outgoing.bytes));
     }
     CompletableFuture<PendingSend> result = new CompletableFuture<>();
+    Account account = writer.results().accounts().assignAccount(outgoing);
     memory
-        .reserve(outgoing.bytes)
+        .reserve(account, outgoing.bytes)
         .thenAccept(
             granted -> {
               RuntimeException rejection =
                   granted
-                      ? enqueue(record, outgoing, transaction)
+                      ? enqueue(record, outgoing, writer, transaction)
                       : reservationFailure(record, outgoing.bytes);
               if (rejection == null) {
                 result.complete(pendingSend);
@@ -201,26 +212,50 @@ final class RecordSender<K, V> {
    * otherwise releases the record's memory and returns the reason.
    */
   private @Nullable RuntimeException enqueue(
-      ProducerRecord<K, V> record, OutgoingRecord outgoing, @Nullable OpenTransaction transaction) {
+      ProducerRecord<K, V> record,
+      OutgoingRecord outgoing,
+      TopicWriter writer,
+      @Nullable OpenTransaction transaction) {
     try {
       if (transaction != null) {
-        transaction.add(writerFor(record.topic()), outgoing);
-      } else if (settings.validated().transactionalId().isEmpty()) {
-        writerFor(record.topic()).add(outgoing);
+        transaction.add(writer, outgoing);
       } else {
-        throw invalidRequestException(
-            record, "a producer with a transactional id writes only within transact");
+        writer.add(outgoing);
       }
       return null;
     } catch (RuntimeException e) {
+      writer.results().accounts().credit(outgoing.completeAlone().charges());
       memory.release(outgoing.bytes);
-      return e instanceof ProducerException ? e : invalidRequestException(record, e.toString());
+      return asProducerException(record, e);
     }
   }
 
-  private TopicWriter writerFor(String topic) {
-    TopicWriter writer = topics.get(topic);
-    return writer != null ? writer : topics.computeIfAbsent(topic, this::startTopicActor);
+  /**
+   * Returns the writer for the record's topic, and starts it if necessary.
+   *
+   * @throws ProducerException if this producer cannot send the record
+   */
+  private TopicWriter writerFor(
+      ProducerRecord<K, V> record, @Nullable OpenTransaction transaction) {
+    if (transaction == null && !settings.validated().transactionalId().isEmpty()) {
+      throw invalidRequestException(
+          record, "a producer with a transactional id writes only within transact");
+    }
+    TopicWriter writer = topics.get(record.topic());
+    if (writer != null) {
+      return writer;
+    }
+    synchronized (topics) {
+      if (memory.isClosed()) {
+        // Nobody would stop an actor that starts after the producer was closed.
+        throw closedException(record);
+      }
+      try {
+        return topics.computeIfAbsent(record.topic(), this::startTopicActor);
+      } catch (RuntimeException e) {
+        throw asProducerException(record, e);
+      }
+    }
   }
 
   /** Validates a topic's name, and starts the actor that writes to the topic. */
@@ -235,7 +270,9 @@ final class RecordSender<K, V> {
           problem);
     }
     SendQueue sendQueue = new SendQueue();
-    SendResultDispatcher results = new SendResultDispatcher(client.pool(), completionQueue, memory);
+    SendResultDispatcher results =
+        new SendResultDispatcher(
+            client.pool(), completionQueue, memory, new TopicBufferAccounts(memory));
     return new TopicWriter(
         sendQueue,
         results,
@@ -259,14 +296,25 @@ final class RecordSender<K, V> {
       return settings.recordTooLargeException(record, size);
     }
     if (memory.isClosed()) {
-      return new ProducerException(
-          ErrorCode.CLIENT_CLOSED,
-          record.topic(),
-          record.partition(),
-          /* mayBeWritten= */ false,
-          "the producer is closed");
+      return closedException(record);
     }
     return new BufferExhaustedException(record.topic(), record.partition(), memory.limit());
+  }
+
+  private static ProducerException closedException(ProducerRecord<?, ?> record) {
+    return new ProducerException(
+        ErrorCode.CLIENT_CLOSED,
+        record.topic(),
+        record.partition(),
+        /* mayBeWritten= */ false,
+        "the producer is closed");
+  }
+
+  private static ProducerException asProducerException(
+      ProducerRecord<?, ?> record, RuntimeException failure) {
+    return failure instanceof ProducerException known
+        ? known
+        : invalidRequestException(record, failure.toString());
   }
 
   private static ProducerException invalidRequestException(

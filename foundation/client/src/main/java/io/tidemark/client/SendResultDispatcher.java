@@ -4,6 +4,7 @@ import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
+import io.tidemark.client.internal.producer.TopicBufferAccounts;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.ArrayList;
@@ -26,16 +27,23 @@ final class SendResultDispatcher {
   private final ElasticThreadPool.TaskQueue completionQueue;
   private final ElasticThreadPool.TaskQueue callbackQueue;
   private final ProducerMemoryLimiter memory;
+  private final TopicBufferAccounts accounts;
   private volatile boolean hasCallbacks;
 
   SendResultDispatcher(
       ElasticThreadPool pool,
       ElasticThreadPool.TaskQueue completionQueue,
-      ProducerMemoryLimiter memory) {
+      ProducerMemoryLimiter memory,
+      TopicBufferAccounts accounts) {
     this.pool = pool;
     this.completionQueue = completionQueue;
     this.callbackQueue = pool.newOrderedLane();
     this.memory = memory;
+    this.accounts = accounts;
+  }
+
+  TopicBufferAccounts accounts() {
+    return accounts;
   }
 
   /**
@@ -47,6 +55,7 @@ final class SendResultDispatcher {
       CompletedRecords records,
       IntFunction<@Nullable RecordMetadata> metadataAt,
       @Nullable Throwable failure) {
+    accounts.credit(records.charges());
     List<Runnable> batch = new ArrayList<>();
     boolean anyCallback = false;
     for (int i = 0; i < records.callbacks().size(); i++) {
@@ -70,7 +79,7 @@ final class SendResultDispatcher {
   }
 
   void fail(OutgoingRecord record, Throwable failure) {
-    report(new CompletedRecords(List.of(record.callback), record.bytes), i -> null, failure);
+    report(record.completeAlone(), i -> null, failure);
   }
 
   /** Completes a flush's future, after the results that were reported before it. */

@@ -55,6 +55,9 @@ final class FakeBroker {
 
   volatile boolean hasController = true;
 
+  /** The partition whose requests it never answers, or −1. */
+  volatile int frozenPartition = -1;
+
   private final List<AskController> idRequests = new ArrayList<>();
   private boolean withholdsResponses;
   private int pendingRecords;
@@ -169,6 +172,9 @@ final class FakeBroker {
   }
 
   private synchronized void handleProduce(Ask produce) {
+    if (produce.request().partition().partition() == frozenPartition) {
+      return;
+    }
     pendingRecords += batchOf(produce).recordCount();
     maxPendingRecords = Math.max(maxPendingRecords, pendingRecords);
     if (withholdsResponses) {

@@ -368,6 +368,35 @@ class ProducerTest {
   }
 
   @Test
+  void a_partition_whose_leader_does_not_respond_leaves_buffer_for_sends_and_streams_to_others()
+      throws Exception {
+    get(settings.client().admin().createPartitions("orders", 2, List.of()));
+    Producer<String, String> producer =
+        Producer.create(settings.withBatchSize(1_024).withBufferMemory(50_000));
+    var stuck = new ProducerRecord<>("orders", 1, "customer", LARGE);
+    var healthy = new ProducerRecord<>("orders", 0, "customer", LARGE);
+    get(producer.send(healthy));
+    broker.frozenPartition = 1;
+
+    for (int i = 0; i < 200; i++) {
+      producer.send(stuck);
+    }
+    CompletionStage<Done> waiting =
+        Source.repeat(new ProducerMessage<>(stuck, 0))
+            .via(producer.flow())
+            .runWith(Sink.ignore(), kit.system());
+
+    failureOf(BufferExhaustedException.class, producer.send(stuck));
+    get(
+        Source.range(1, 500)
+            .map(i -> new ProducerMessage<>(healthy, i))
+            .via(producer.flow())
+            .runWith(Sink.ignore(), kit.system()));
+    assertEquals(501, get(producer.send(healthy)).offset());
+    assertFalse(waiting.toCompletableFuture().isDone());
+  }
+
+  @Test
   void a_record_larger_than_the_buffer_memory_fails_the_stream_instead_of_waiting_forever() {
     CompletionStage<?> done =
         Source.single("x".repeat(2_000))

@@ -13,29 +13,31 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
 class ProducerMemoryLimiterTest {
-  private final ProducerMemoryLimiter memory = new ProducerMemoryLimiter(100);
+  private final ProducerMemoryLimiter memory =
+      new ProducerMemoryLimiter(100, /* hasShares= */ false);
+  private final ProducerMemoryLimiter.Account account = memory.newAccount(/* hasLeader= */ true);
 
   private CompletableFuture<Boolean> reserve(long bytes) {
-    return memory.reserve(bytes).toCompletableFuture();
+    return memory.reserve(account, bytes).toCompletableFuture();
   }
 
   @Test
   void memory_is_reserved_only_if_the_request_fits() {
-    assertTrue(memory.tryReserve(60));
-    assertFalse(memory.tryReserve(41));
-    assertTrue(memory.tryReserve(40));
+    assertTrue(memory.tryReserve(account, 60));
+    assertFalse(memory.tryReserve(account, 41));
+    assertTrue(memory.tryReserve(account, 40));
     assertEquals(100, memory.usedBytes());
   }
 
   @Test
   void waiting_requests_are_served_in_order_and_before_new_ones() {
-    memory.tryReserve(100);
+    memory.tryReserve(account, 100);
     CompletableFuture<Boolean> large = reserve(90);
     CompletableFuture<Boolean> small = reserve(10);
 
     memory.release(50);
     assertFalse(large.isDone() || small.isDone());
-    assertFalse(memory.tryReserve(1));
+    assertFalse(memory.tryReserve(account, 1));
     memory.release(50);
 
     assertTrue(large.getNow(false));
@@ -45,7 +47,7 @@ class ProducerMemoryLimiterTest {
 
   @Test
   void a_closed_buffer_rejects_reservations_and_notifies_waiting_requests() {
-    memory.tryReserve(100);
+    memory.tryReserve(account, 100);
     CompletableFuture<Boolean> waiting = reserve(10);
 
     CompletableFuture<Void> empty = memory.close().toCompletableFuture();
@@ -55,7 +57,7 @@ class ProducerMemoryLimiterTest {
     assertFalse(empty.isDone());
     memory.release(100);
     assertTrue(empty.isDone());
-    assertFalse(memory.tryReserve(1));
+    assertFalse(memory.tryReserve(account, 1));
   }
 
   @Test

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.client.ModelLog;
 import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.core.producer.Partitioner;
 import io.tidemark.client.internal.core.producer.ProducerCore;
 import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
@@ -74,7 +75,9 @@ public final class ProducerModel {
   private final Set<Long> invalid = new HashSet<>();
 
   private final ProducerCore core;
-  private final ProducerMemoryLimiter memory = new ProducerMemoryLimiter(MEMORY);
+  private final ProducerMemoryLimiter memory =
+      new ProducerMemoryLimiter(MEMORY, /* hasShares= */ false);
+  private final ProducerMemoryLimiter.Account account = memory.newAccount(/* hasLeader= */ true);
   private final List<ModelLog> logs = new ArrayList<>();
   private final Map<Integer, Deque<ProducerEffect.SendBatch>> requests = new HashMap<>();
   private final Deque<QueuedResponse> responses = new ArrayDeque<>();
@@ -83,6 +86,8 @@ public final class ProducerModel {
   private final Map<Long, Set<Long>> flushes = new HashMap<>();
   private final Map<Integer, Map<Long, Long>> succeeded = new HashMap<>();
   private final Set<Long> certainlyNotWritten = new HashSet<>();
+  private long unsettledCharges;
+  private long unsettledReservations;
   private long nextToken;
   private long nextProducerId;
   private long now;
@@ -151,7 +156,7 @@ public final class ProducerModel {
     int explicit = happens(0.3) || partition == logs.size() ? partition : -1;
     ByteBuffer key = happens(0.3) ? ByteBuffer.allocate(4).putInt(0, random.nextInt(20)) : null;
     int size = Long.BYTES + random.nextInt(happens(0.02) ? 2_000 : 300);
-    if (!memory.tryReserve(size)) {
+    if (!memory.tryReserve(account, size)) {
       rejected++;
       return;
     }
@@ -170,10 +175,12 @@ public final class ProducerModel {
             : (Partitioner.murmur2(key) & Integer.MAX_VALUE) % logs.size();
     unsettled.put(token, new Sent(size, expected));
     ByteBuffer value = ByteBuffer.allocate(size).putLong(0, token);
-    execute(
-        core.send(
-            ProducerFixture.outgoing(new ProducerRecord<>("topic", explicit, key, value), token),
-            now));
+    OutgoingRecord record =
+        ProducerFixture.outgoing(new ProducerRecord<>("topic", explicit, key, value), token);
+    record.setBufferAccount(random.nextInt(3));
+    unsettledCharges += record.bytes;
+    unsettledReservations += record.bytes;
+    execute(core.send(record, now));
   }
 
   private void flush() {
@@ -318,9 +325,11 @@ public final class ProducerModel {
         producerIdRequested = true;
       } else if (effect instanceof ProducerEffect.Succeeded success) {
         onSucceeded(success);
+        release(success.records());
       } else if (effect instanceof ProducerEffect.Failed failure) {
         lastFailure = failure;
         checkFailure(failure);
+        release(failure.records());
         for (long token : ProducerFixture.numbers(failure.records())) {
           settle(token, failure.partition(), false);
           failed++;
@@ -334,6 +343,11 @@ public final class ProducerModel {
         assertEquals(Set.of(), before, "not settled, and flushed");
       }
     }
+  }
+
+  private void release(ProducerEffect.CompletedRecords records) {
+    unsettledReservations -= records.reservedBytes();
+    records.charges().forEach(charge -> unsettledCharges -= charge.bytes());
   }
 
   /** Checks that only invalid records fail, unless time has run out or an outcome is unknown. */
@@ -377,7 +391,7 @@ public final class ProducerModel {
     runUntilIdle();
     int before = acknowledged;
     for (int partition = 0; partition < logs.size(); partition++) {
-      assertTrue(memory.tryReserve(Long.BYTES), "memory that never came back");
+      assertTrue(memory.tryReserve(account, Long.BYTES), "memory that never came back");
       send(partition, null, Long.BYTES);
     }
     runUntilIdle();
@@ -408,6 +422,8 @@ public final class ProducerModel {
     assertEquals(Map.of(), unsettled, "sent, and never settled");
     assertEquals(Map.of(), flushes, "flushes that never ended");
     assertEquals(0, memory.usedBytes(), "memory that never came back");
+    assertEquals(0, unsettledReservations, "reserved bytes that the core never reported");
+    assertEquals(0, unsettledCharges, "charges that the core never reported");
     if (acks == Acks.ALL) {
       for (int partition = 0; partition < logs.size(); partition++) {
         check(logs.get(partition).tokens(), succeeded.getOrDefault(partition, Map.of()));

@@ -11,7 +11,9 @@ public final class ProducerMemoryLimiterRaces {
   private static final int RECORD = 5;
   private static final int LIMIT = 2 * RECORD;
 
-  private final ProducerMemoryLimiter memory = new ProducerMemoryLimiter(LIMIT);
+  private final ProducerMemoryLimiter memory =
+      new ProducerMemoryLimiter(LIMIT, /* hasShares= */ false);
+  private final ProducerMemoryLimiter.Account account = memory.newAccount(/* hasLeader= */ true);
   private CompletableFuture<Void> emptied;
   private CompletableFuture<Boolean> waiter;
 
@@ -30,7 +32,7 @@ public final class ProducerMemoryLimiterRaces {
   }
 
   private void a_waiting_sender_gets_a_result_when_a_release_races_with_close() {
-    memory.tryReserve(LIMIT);
+    memory.tryReserve(account, LIMIT);
     reserve();
 
     race(() -> memory.release(LIMIT), this::close);
@@ -40,7 +42,7 @@ public final class ProducerMemoryLimiterRaces {
   }
 
   private void a_new_sender_does_not_miss_a_concurrent_release() {
-    memory.tryReserve(LIMIT);
+    memory.tryReserve(account, LIMIT);
 
     race(this::reserve, () -> memory.release(LIMIT));
 
@@ -48,9 +50,9 @@ public final class ProducerMemoryLimiterRaces {
   }
 
   private void close_waits_for_an_earlier_record_while_it_rejects_a_concurrent_one() {
-    memory.tryReserve(RECORD);
+    memory.tryReserve(account, RECORD);
 
-    race(() -> memory.tryReserve(RECORD), this::close);
+    race(() -> memory.tryReserve(account, RECORD), this::close);
 
     require(!emptied.isDone(), "close waits for the earlier record");
   }
@@ -63,7 +65,7 @@ public final class ProducerMemoryLimiterRaces {
   }
 
   private void reserve() {
-    waiter = memory.reserve(RECORD).toCompletableFuture();
+    waiter = memory.reserve(account, RECORD).toCompletableFuture();
   }
 
   private void close() {

@@ -7,7 +7,9 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,14 @@ final class OutgoingBatch {
   private final List<Object> callbacks;
   private long reservedBytes;
   final long createdAt;
+
+  /** The account of the first record, which nearly all records share. */
+  private int mainAccount;
+
+  private long mainAccountBytes;
+
+  /** The charges of records with another account, such as those from before the topic's lookup. */
+  private final Map<Integer, Long> otherCharges = new HashMap<>();
 
   /** The records that have been added so far, or null once the batch is sealed. */
   private @Nullable RecordBatchBuilder builder;
@@ -69,6 +79,14 @@ final class OutgoingBatch {
   }
 
   private void track(OutgoingRecord record) {
+    if (callbacks.isEmpty()) {
+      mainAccount = record.bufferAccount();
+    }
+    if (record.bufferAccount() == mainAccount) {
+      mainAccountBytes += record.bytes;
+    } else {
+      otherCharges.merge(record.bufferAccount(), (long) record.bytes, Long::sum);
+    }
     callbacks.add(record.callback);
     reservedBytes += record.bytes;
     isPartitionedByKey |= record.partition < 0 && record.key != null;
@@ -219,7 +237,10 @@ final class OutgoingBatch {
    */
   CompletedRecords complete() {
     isCompleted = true;
-    return new CompletedRecords(callbacks, reservedBytes);
+    List<BufferCharge> charges = new ArrayList<>(1 + otherCharges.size());
+    charges.add(new BufferCharge(mainAccount, mainAccountBytes));
+    otherCharges.forEach((account, amount) -> charges.add(new BufferCharge(account, amount)));
+    return new CompletedRecords(callbacks, reservedBytes, charges);
   }
 
   boolean isCompleted() {

@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.producer;
 
+import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import io.tidemark.internal.record.Record;
@@ -28,6 +29,12 @@ public final class OutgoingRecord extends SendQueueItem {
    */
   public final int bytes;
 
+  /** The account that is charged with {@link #bytes}; see {@link BufferCharge}. */
+  private int bufferAccount;
+
+  /** The key's hash, which the partitioner computes only once; 0 until then. */
+  int keyHash;
+
   /**
    * Creates a record, and computes how much buffer memory it needs.
    *
@@ -48,6 +55,21 @@ public final class OutgoingRecord extends SendQueueItem {
     this.headers = headers;
     this.callback = callback;
     this.bytes = RecordBatchBuilder.maxBytesForRecord(key, value, headers);
+  }
+
+  /** Notes the account that was charged. Call it before the record is passed to another thread. */
+  public void setBufferAccount(int account) {
+    bufferAccount = account;
+  }
+
+  int bufferAccount() {
+    return bufferAccount;
+  }
+
+  /** Returns this record as the only one that has a certain result. */
+  public CompletedRecords completeAlone() {
+    return new CompletedRecords(
+        List.of(callback), bytes, List.of(new BufferCharge(bufferAccount, bytes)));
   }
 
   /** Returns a batch with only this record, or null if the record cannot meet the size limit. */

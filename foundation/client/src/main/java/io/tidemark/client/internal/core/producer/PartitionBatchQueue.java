@@ -190,6 +190,11 @@ final class PartitionBatchQueue {
     return leaderId >= 0;
   }
 
+  /** Returns the number of batches that wait to be sent. */
+  int backlog() {
+    return unsent.size();
+  }
+
   /** Returns the batches that have no result yet, oldest first. */
   Stream<OutgoingBatch> incompleteBatches() {
     return Stream.concat(inFlight.stream(), unsent.stream());

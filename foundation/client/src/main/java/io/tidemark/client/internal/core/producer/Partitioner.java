@@ -37,14 +37,22 @@ public final class Partitioner {
    * sticky partition.
    */
   int choose(OutgoingRecord record, int partitionCount, IntPredicate hasLeader) {
-    if (record.partition >= 0) {
-      return record.partition;
-    }
-    if (record.key != null) {
-      return partitionOf(record.key, partitionCount);
+    if (!usesStickyPartition(record)) {
+      return requiredPartitionOf(record, partitionCount);
     }
     int current = stickyPartition % partitionCount;
     return hasLeader.test(current) ? current : advanceStickyPartition(partitionCount, hasLeader);
+  }
+
+  /** Returns the record's explicit partition, or else the partition of its key, or else −1. */
+  public static int requiredPartitionOf(OutgoingRecord record, int partitionCount) {
+    if (record.partition >= 0 || record.key == null) {
+      return record.partition;
+    }
+    if (record.keyHash == 0) {
+      record.keyHash = murmur2(record.key);
+    }
+    return partitionOfHash(record.keyHash, partitionCount);
   }
 
   /**
@@ -65,7 +73,11 @@ public final class Partitioner {
 
   /** Returns the partition of a serialized key. */
   public static int partitionOf(ByteBuffer key, int partitionCount) {
-    return (murmur2(key) & Integer.MAX_VALUE) % partitionCount;
+    return partitionOfHash(murmur2(key), partitionCount);
+  }
+
+  private static int partitionOfHash(int hash, int partitionCount) {
+    return (hash & Integer.MAX_VALUE) % partitionCount;
   }
 
   /** Computes Austin Appleby's 32-bit MurmurHash2 of a key, with Kafka's seed. */

@@ -4,7 +4,6 @@ import static io.tidemark.internal.time.Deadlines.NEVER;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
-import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
 import io.tidemark.client.internal.core.producer.ProducerEffect.Failed;
 import io.tidemark.client.internal.core.producer.ProducerEffect.RequestMetadata;
 import io.tidemark.client.internal.core.producer.ProducerEffect.RequestProducerId;
@@ -50,6 +49,11 @@ public final class ProducerCore {
    * less often.
    */
   private static final long METADATA_AGE_PER_PARTITION_MS = 10;
+
+  /**
+   * Records without a key avoid a partition that has this many more waiting batches than another.
+   */
+  private static final int EXCESS_BACKLOG = 3;
 
   /**
    * A request ID modulo this value is the partition, so routing a response needs no map in which
@@ -185,11 +189,11 @@ public final class ProducerCore {
             rejectionOf(record, partition, ErrorCode.MESSAGE_TOO_LARGE, tooLargeReason(record)));
       }
       if (!mayStartBatch) {
-        partition = partitioner.advanceStickyPartition(partitionCount, hasLeader);
+        partition = advanceStickyPartition();
       }
       queues.get(partition).addEncoded(record, batch, now);
     } else if (!queues.get(partition).add(record, maxBatchBytes, mayStartBatch, now)) {
-      partition = partitioner.advanceStickyPartition(partitionCount, hasLeader);
+      partition = advanceStickyPartition();
       queues.get(partition).add(record, maxBatchBytes, true, now);
     }
     PartitionBatchQueue queue = queues.get(partition);
@@ -200,6 +204,26 @@ public final class ProducerCore {
     List<ProducerEffect> effects = new ArrayList<>();
     sendDueBatches(queue, partition, now, effects);
     return effects;
+  }
+
+  /**
+   * Returns the next partition for records without a key. It passes over partitions that have
+   * fallen behind, where such records would otherwise pile up until they have no buffer left.
+   */
+  private int advanceStickyPartition() {
+    int next = partitioner.advanceStickyPartition(partitionCount, hasLeader);
+    if (queues.get(next).backlog() < EXCESS_BACKLOG || !hasLeader(next)) {
+      return next;
+    }
+    int shortestBacklog =
+        queues.subList(0, partitionCount).stream()
+            .filter(PartitionBatchQueue::hasLeader)
+            .mapToInt(PartitionBatchQueue::backlog)
+            .min()
+            .orElseThrow();
+    IntPredicate keepsUp =
+        it -> hasLeader(it) && queues.get(it).backlog() < shortestBacklog + EXCESS_BACKLOG;
+    return keepsUp.test(next) ? next : partitioner.advanceStickyPartition(partitionCount, keepsUp);
   }
 
   /**
@@ -227,8 +251,7 @@ public final class ProducerCore {
 
   private static Failed rejectionOf(
       OutgoingRecord record, int partition, ErrorCode error, String reason) {
-    CompletedRecords records = new CompletedRecords(List.of(record.callback), record.bytes);
-    return new Failed(records, error, partition, false, reason);
+    return new Failed(record.completeAlone(), error, partition, false, reason);
   }
 
   private void sendDueBatches(

@@ -25,8 +25,10 @@ public sealed interface ProducerEffect {
    *
    * @param callbacks the callbacks in the order of the records
    * @param reservedBytes total memory of the records in the producer's buffer
+   * @param charges what to credit to the destinations' accounts. The last part of a split batch has
+   *     the charges of the whole batch
    */
-  record CompletedRecords(List<Object> callbacks, long reservedBytes) {}
+  record CompletedRecords(List<Object> callbacks, long reservedBytes, List<BufferCharge> charges) {}
 
   /**
    * Consecutive records that were written.

@@ -111,6 +111,23 @@ class ProducerCoreTest {
   }
 
   @Test
+  void records_without_a_key_avoid_a_partition_whose_leader_does_not_respond() {
+    producer.setPartitionCount(2);
+    int acknowledged = 0;
+
+    for (int i = 0; i < 100; i++) {
+      producer.send(ProducerRecord.ANY_PARTITION, "r" + i);
+      for (SendBatch batch : producer.drainSentBatches()) {
+        if (batch.request().partition().partition() == 1) {
+          producer.acknowledge(batch, acknowledged++);
+        }
+      }
+    }
+
+    assertThat(acknowledged).isGreaterThanOrEqualTo(90);
+  }
+
+  @Test
   void a_retry_resends_all_batches_in_order() {
     producer.sendRecords(3);
     List<SendBatch> first = producer.drainSentBatches();
