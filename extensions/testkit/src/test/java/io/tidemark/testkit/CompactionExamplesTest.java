@@ -33,6 +33,7 @@ import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -188,6 +189,25 @@ class CompactionExamplesTest {
     assertTrue(failure.getMessage().matches(".*" + topic + ".*compacted.*no key.*"), topic);
     await(compressing.send(new ProducerRecord<>(topic, "", "2")));
     assertEquals(List.of("2"), valuesOf(topic));
+  }
+
+  @Test
+  void records_without_a_key_or_from_the_future_do_not_affect_the_others_in_their_batch() {
+    TIDEMARK.createTopic("mixed", 1, COMPACT);
+    var shared = Producer.create(producerSettings.withCompression(Compression.LZ4));
+    List<String> valid = new ArrayList<>();
+
+    for (int i = 0; i < 200; i++) {
+      String key = i % 50 == 0 ? null : "key-" + i;
+      long timestamp = i % 50 == 1 ? Long.MAX_VALUE : ProducerRecord.SEND_TIME;
+      shared.send(new ProducerRecord<>("mixed", 0, timestamp, key, "value-" + i, List.of()));
+      if (i % 50 > 1) {
+        valid.add("value-" + i);
+      }
+    }
+    await(shared.close());
+
+    assertEquals(valid, valuesOf("mixed"));
   }
 
   @Test
