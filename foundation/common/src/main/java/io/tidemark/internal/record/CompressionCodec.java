@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.util.zip.Deflater;
 import java.util.zip.GZIPOutputStream;
 import net.jpountz.lz4.LZ4FrameOutputStream;
 
@@ -114,6 +115,33 @@ enum CompressionCodec {
       case 4 -> Compression.ZSTD;
       default -> throw new CorruptRecordException("unknown compression codec %s".formatted(id));
     };
+  }
+
+  /** Appends a gzip member to the target, in which the first bytes of the source are only stored. */
+  static void gzipPartly(
+      byte[] source, int from, int length, int storedBytes, GrowableByteArray target) {
+    try (AdjustableGzipStream gzip = new AdjustableGzipStream(target)) {
+      gzip.writeAtLevel(Deflater.NO_COMPRESSION, source, from, storedBytes);
+      gzip.writeAtLevel(
+          Deflater.DEFAULT_COMPRESSION, source, from + storedBytes, length - storedBytes);
+    } catch (IOException e) {
+      // Cannot happen: writing to memory does not fail.
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static final class AdjustableGzipStream extends GZIPOutputStream {
+    AdjustableGzipStream(OutputStream target) throws IOException {
+      super(target, /* syncFlush= */ true);
+    }
+
+    void writeAtLevel(int level, byte[] source, int from, int length) throws IOException {
+      def.setLevel(level);
+      // A deflater applies a new level only after the input that it has, so give it none first.
+      flush();
+      write(source, from, length);
+      flush();
+    }
   }
 
   /** Compresses all bytes of the source and appends the result to the target. */

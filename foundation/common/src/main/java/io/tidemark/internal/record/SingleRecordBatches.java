@@ -1,13 +1,8 @@
 package io.tidemark.internal.record;
 
 import io.tidemark.common.Compression;
-import java.io.IOException;
-import java.io.OutputStream;
-import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.util.List;
-import java.util.zip.Deflater;
-import java.util.zip.GZIPOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,33 +55,9 @@ public final class SingleRecordBatches {
     int payloadBytes = plain.remaining() - header;
     int storedBytes = Math.ceilDiv(payloadBytes, RecordBatches.MAX_COMPRESSION_RATIO);
     GrowableByteArray target = new GrowableByteArray(2 * storedBytes, header);
-    try (AdjustableGzipStream gzip = new AdjustableGzipStream(target)) {
-      gzip.writeAtLevel(Deflater.NO_COMPRESSION, plain.array(), header, storedBytes);
-      gzip.writeAtLevel(
-          Deflater.DEFAULT_COMPRESSION,
-          plain.array(),
-          header + storedBytes,
-          payloadBytes - storedBytes);
-    } catch (IOException e) {
-      // Cannot happen: writing to memory does not fail.
-      throw new UncheckedIOException(e);
-    }
+    CompressionCodec.gzipPartly(plain.array(), header, payloadBytes, storedBytes, target);
     ByteBuffer batch = target.detachBuffer().put(0, plain, 0, header);
     new BatchHeaderWriter(batch).seal(Compression.GZIP.id());
     return batch;
-  }
-
-  private static final class AdjustableGzipStream extends GZIPOutputStream {
-    AdjustableGzipStream(OutputStream target) throws IOException {
-      super(target, /* syncFlush= */ true);
-    }
-
-    void writeAtLevel(int level, byte[] source, int from, int length) throws IOException {
-      def.setLevel(level);
-      // A deflater applies a new level only after the input that it has, so give it none first.
-      flush();
-      write(source, from, length);
-      flush();
-    }
   }
 }
