@@ -74,20 +74,24 @@ final class BadRecordHandler {
     headers.add(header("tidemark.offset", record.offset()));
     headers.add(header("tidemark.timestamp", record.timestamp()));
     headers.add(header("tidemark.failure", reasonOf(failure)));
-    return orIfTooLarge(
-        sendCompressingIfNeeded(toDeadLetter(record, headers)),
-        () -> sendCompressingIfNeeded(toDeadLetter(record, record.headers())));
+    return sendFirstThatFits(toDeadLetter(record, headers), toDeadLetter(record, record.headers()));
   }
 
   /**
-   * Sends a dead letter, and compresses it if it is too large otherwise, because its original may
-   * have been compressed. Which codec gives the smaller result depends on the data.
+   * Sends one of a dead letter's two forms. If both are too large, it tries them with compression,
+   * because the original may have been compressed. Which codec is better depends on the data.
    */
-  private CompletionStage<RecordMetadata> sendCompressingIfNeeded(
-      ProducerRecord<ByteBuffer, ByteBuffer> deadLetter) {
-    CompletionStage<RecordMetadata> sent = send(deadLetter, UnaryOperator.identity());
-    for (Compression codec : List.of(Compression.ZSTD, Compression.GZIP)) {
-      sent = orIfTooLarge(sent, () -> send(deadLetter, it -> it.withCompression(codec)));
+  private CompletionStage<RecordMetadata> sendFirstThatFits(
+      ProducerRecord<ByteBuffer, ByteBuffer> withOrigin,
+      ProducerRecord<ByteBuffer, ByteBuffer> withoutOrigin) {
+    CompletionStage<RecordMetadata> sent =
+        orIfTooLarge(
+            send(withOrigin, UnaryOperator.identity()),
+            () -> send(withoutOrigin, UnaryOperator.identity()));
+    for (ProducerRecord<ByteBuffer, ByteBuffer> deadLetter : List.of(withOrigin, withoutOrigin)) {
+      for (Compression codec : List.of(Compression.ZSTD, Compression.GZIP)) {
+        sent = orIfTooLarge(sent, () -> send(deadLetter, it -> it.withCompression(codec)));
+      }
     }
     return sent;
   }
