@@ -117,7 +117,9 @@ enum CompressionCodec {
     };
   }
 
-  /** Appends a gzip member to the target, in which the first bytes of the source are only stored. */
+  /**
+   * Appends a gzip member to the target, in which the first bytes of the source are only stored.
+   */
   static void gzipPartly(
       byte[] source, int from, int length, int storedBytes, GrowableByteArray target) {
     try (AdjustableGzipStream gzip = new AdjustableGzipStream(target)) {
