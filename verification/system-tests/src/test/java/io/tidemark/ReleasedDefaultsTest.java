@@ -113,12 +113,18 @@ class ReleasedDefaultsTest {
   }
 
   @Test
-  void the_default_retention_of_backups_group_offsets_and_idempotency_keys_never_changes() {
+  void the_default_retention_of_backups_and_idempotency_keys_never_changes() {
     String reason =
         "This default also applies to existing data. A shorter retention would delete data that an application relies on, and a longer one would keep data that it expects to be erased";
     assertThat(defaults.getDuration("tidemark.backup.retention")).as(reason).hasDays(7);
-    assertThat(defaults.getDuration("tidemark.groups.offsets-retention")).as(reason).hasDays(7);
     assertThat(Duration.ofMillis(MachineSettings.DEFAULT.idempotencyMs())).as(reason).hasDays(1);
+  }
+
+  @Test
+  void group_offsets_never_expire_by_default() {
+    assertThat(defaults.getString("tidemark.groups.offsets-retention"))
+        .as("This default also applies to existing groups, which would process their topics again")
+        .isEqualTo("unlimited");
   }
 
   @Test

@@ -264,7 +264,8 @@ class AdminAsInKafkaTest {
       assertNotNull(config.get(name), name);
     }
     assertEquals("900000", config.get("transaction.max.timeout.ms").value());
-    assertEquals("10080", config.get("offsets.retention.minutes").value());
+    // Kafka keeps offsets for seven days, and Tidemark without a limit.
+    assertThat(config.get("offsets.retention.minutes").value()).isIn("10080", "2147483647");
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.tidemark.internal.kafka.admin;
 
+import com.typesafe.config.Config;
 import io.tidemark.internal.kafka.common.KafkaSettings;
 import io.tidemark.internal.kafka.common.NewTopicDefaults;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -31,8 +32,6 @@ final class KafkaBrokerConfigs {
     NewTopicDefaults topics = settings.newTopics();
     TopicConfig topicDefaults = TopicConfig.parse(topics.configs());
     long retentionMs = topicDefaults.retentionMs();
-    Duration offsetsRetention =
-        settings.nodeConfig().getDuration("tidemark.groups.offsets-retention");
     Map<String, Object> values = new TreeMap<>();
     values.put("node.id", brokerId);
     values.put("broker.id", brokerId);
@@ -60,7 +59,7 @@ final class KafkaBrokerConfigs {
         "message.max.bytes", Math.min(topicDefaults.maxMessageBytes(), image.maxBatchBytes()));
     values.put("min.insync.replicas", topicDefaults.minInsyncReplicas());
     values.put("unclean.leader.election.enable", topicDefaults.uncleanLeaderElection());
-    values.put("offsets.retention.minutes", (int) offsetsRetention.toMinutes());
+    values.put("offsets.retention.minutes", offsetsRetentionMinutes(settings.nodeConfig()));
     values.put("transaction.max.timeout.ms", TransactionRequest.InitProducer.MAX_TIMEOUT_MS);
     List<DescribeConfigsResourceResult> entries = new ArrayList<>();
     values.forEach(
@@ -70,6 +69,14 @@ final class KafkaBrokerConfigs {
                         name, value.toString(), typeOf(value), ConfigSource.STATIC_BROKER_CONFIG)
                     .setReadOnly(true)));
     return entries;
+  }
+
+  /** Kafka's setting has no value for an unlimited retention, so its maximum stands for that. */
+  private static int offsetsRetentionMinutes(Config config) {
+    String path = "tidemark.groups.offsets-retention";
+    return config.getString(path).equals("unlimited")
+        ? Integer.MAX_VALUE
+        : (int) config.getDuration(path).toMinutes();
   }
 
   /**

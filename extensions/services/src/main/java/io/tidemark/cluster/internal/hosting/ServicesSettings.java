@@ -23,9 +23,11 @@ record ServicesSettings(GroupSettings groups) {
    */
   static ServicesSettings from(Config config) {
     SettingsReader reader = new SettingsReader(config);
+    String path = "tidemark.groups.offsets-retention";
     long offsetsRetentionMs =
-        reader.getMillis(
-            "tidemark.groups.offsets-retention", Duration.ofMinutes(1), Duration.ofDays(36_500));
+        reader.getString(path).equals("unlimited")
+            ? GroupSettings.UNLIMITED_RETENTION
+            : reader.getMillis(path, Duration.ofMinutes(1), Duration.ofDays(36_500));
     return new ServicesSettings(GroupSettings.DEFAULT.withOffsetsRetention(offsetsRetentionMs));
   }
 }

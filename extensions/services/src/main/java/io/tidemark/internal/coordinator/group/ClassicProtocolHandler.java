@@ -131,7 +131,7 @@ final class ClassicProtocolHandler {
     }
     if (rejection == null) {
       long previousBytes = group.classic() == null ? 0 : group.classic().bytesOf(memberId);
-      rejection = groups.reserveHeap(request.member().estimatedBytes() - previousBytes);
+      rejection = groups.reserveHeap(group.id, request.member().estimatedBytes() - previousBytes);
     }
     if (rejection == null && isNew) {
       rejection = groups.register(group);
@@ -163,7 +163,9 @@ final class ClassicProtocolHandler {
     Failed rejection = ClassicGroupAdmission.validateSync(request, settings);
     if (rejection == null) {
       long bytes = request.assignments().values().stream().mapToLong(ByteBuffer::remaining).sum();
-      rejection = groups.reserveHeap(bytes - groups.getOrNew(request.groupId()).assignmentBytes());
+      rejection =
+          groups.reserveHeap(
+              request.groupId(), bytes - groups.getOrNew(request.groupId()).assignmentBytes());
     }
     if (rejection == null) {
       classicGroupOf(groups.getOrNew(request.groupId())).handleSync(request, respond, nowNanos);

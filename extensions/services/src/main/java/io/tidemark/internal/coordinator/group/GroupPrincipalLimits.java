@@ -21,7 +21,7 @@ final class GroupPrincipalLimits {
   private final int maxGroups;
   private final GroupRegistry groups;
   private final CoordinatorLog<GroupRecord> log;
-  private final PrincipalLimits limits = new PrincipalLimits();
+  private final PrincipalLimits limits;
 
   GroupPrincipalLimits(
       int epoch, int maxGroups, GroupRegistry groups, CoordinatorLog<GroupRecord> log) {
@@ -29,6 +29,7 @@ final class GroupPrincipalLimits {
     this.maxGroups = maxGroups;
     this.groups = groups;
     this.log = log;
+    this.limits = groups.owners();
   }
 
   void load(GroupRecord.GroupOwned record) {
@@ -40,8 +41,9 @@ final class GroupPrincipalLimits {
   }
 
   /**
-   * Rejects a request for an unknown group if its principal may create no more groups. Otherwise
-   * executes the request, and records the principal as the owner of a group that it creates.
+   * Rejects a request for an unknown group if its principal may create no more groups, and no idle
+   * group can be evicted. Otherwise executes the request, and records the principal as the owner of
+   * a group that it creates.
    *
    * @param execute handles the request and responds to the client
    */
@@ -53,7 +55,10 @@ final class GroupPrincipalLimits {
       execute.run();
       return;
     }
-    if (!limits.hasRoom(principal, maxGroups - groups.ids().size())) {
+    // Charge the principal first, because the owner of a new group decides what it may evict.
+    limits.put(id, principal);
+    if (!groups.hasRoomFor(id) && groups.groupToReplace(id).isEmpty()) {
+      limits.remove(id);
       respond.accept(
           request.errorResponse(
               ErrorCode.GROUP_MAX_SIZE_REACHED,
@@ -67,8 +72,9 @@ final class GroupPrincipalLimits {
       groups.register(groups.getOrNew(id));
     }
     execute.run();
-    if (groups.get(id) != null) {
-      limits.put(id, principal);
+    if (groups.get(id) == null) {
+      limits.remove(id);
+    } else {
       log.append(() -> new GroupRecord.GroupOwned(epoch, id, principal));
     }
   }

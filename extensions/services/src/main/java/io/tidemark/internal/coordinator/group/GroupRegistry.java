@@ -1,9 +1,8 @@
 package io.tidemark.internal.coordinator.group;
 
-import static java.util.concurrent.TimeUnit.MINUTES;
-
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorLog;
+import io.tidemark.internal.coordinator.PrincipalLimits;
 import io.tidemark.internal.coordinator.TopicIdAndPartitionCount;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.coordinator.group.record.GroupRecord.GroupChanged;
@@ -25,11 +24,13 @@ import io.tidemark.internal.protocol.group.GroupResponse.Assigned;
 import io.tidemark.internal.protocol.group.GroupResponse.Done;
 import io.tidemark.internal.protocol.group.GroupResponse.Failed;
 import io.tidemark.internal.protocol.group.GroupResponse.OffsetsFetched;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -48,9 +49,6 @@ import org.jspecify.annotations.Nullable;
  * enclosing {@code Coordinator} delays responses until the change is committed.
  */
 final class GroupRegistry {
-  /** How long a group without members and offsets is kept, as in Kafka. */
-  private static final long EMPTY_RETENTION_MS = MINUTES.toMillis(10);
-
   /** The estimated heap size of a group without members and offsets. */
   private static final int GROUP_BYTES = 1 << 10;
 
@@ -61,6 +59,8 @@ final class GroupRegistry {
   private final GroupSettings settings;
   private final CoordinatorLog<GroupRecord> log;
   private final MemberRecordWriter memberWriter;
+  private final PrincipalLimits owners = new PrincipalLimits();
+  private final GroupRetention retention;
   private final TreeMap<String, Group> groups = new TreeMap<>();
 
   /** The IDs of the groups for which a membership record is queued but not yet written. */
@@ -69,11 +69,6 @@ final class GroupRegistry {
   private Map<String, TopicIdAndPartitionCount> topics = Map.of();
   private int partitionsOfAllTopics;
   private long lastAssignmentVersion;
-
-  /**
-   * Whether unused groups expire. False between a restore and the operator's confirmation of it.
-   */
-  private boolean isExpiryEnabled = true;
 
   /** All assignment versions that this coordinator issues are above this value. */
   private long baseVersion;
@@ -87,6 +82,7 @@ final class GroupRegistry {
     this.epoch = epoch;
     this.settings = settings;
     this.log = log;
+    this.retention = new GroupRetention(settings, owners);
     this.memberWriter =
         new MemberRecordWriter(
             Math.min(settings.maxMemberBytes(), settings.log().appendBytes() / 8));
@@ -145,15 +141,15 @@ final class GroupRegistry {
   }
 
   long heapBytes() {
-    return HEAP_RATIO
-        * groups.values().stream()
-            .mapToLong(
-                group ->
-                    overheadBytes(group)
-                        + group.membershipBytes()
-                        + group.assignmentBytes()
-                        + group.offsetBytesWith(List.of()))
-            .sum();
+    return HEAP_RATIO * groups.values().stream().mapToLong(GroupRegistry::bytesOf).sum();
+  }
+
+  /** Returns the size of a group, in the unit of {@link #reserveHeap}: bytes in the log. */
+  private static long bytesOf(Group group) {
+    return overheadBytes(group)
+        + group.membershipBytes()
+        + group.assignmentBytes()
+        + group.offsetBytesWith(List.of());
   }
 
   /**
@@ -187,17 +183,61 @@ final class GroupRegistry {
   }
 
   /**
-   * Reserves heap for a group whose records grow by this many bytes. Returns the rejection, or null
-   * on success.
+   * Reserves heap for a group whose records grow by this many bytes. If the node has none left, the
+   * group takes over the heap of evicted groups. Returns the rejection, or null on success.
    */
-  @Nullable Failed reserveHeap(long bytes) {
+  @Nullable Failed reserveHeap(String groupId, long bytes) {
     String rejection = log.reserveHeap(HEAP_RATIO * bytes);
-    return rejection == null ? null : new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, rejection);
+    if (rejection == null) {
+      return null;
+    }
+    List<Group> candidates =
+        retention
+            .evictableForHeap(groupId, groups.values())
+            .sorted(retention.evictionOrder())
+            .toList();
+    long freedBytes = 0;
+    for (int i = 0; i < candidates.size(); i++) {
+      freedBytes += bytesOf(candidates.get(i));
+      if (freedBytes >= bytes) {
+        candidates.subList(0, i + 1).forEach(it -> evict(it, groupId, "has no memory left"));
+        return null;
+      }
+    }
+    return new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, rejection);
   }
 
-  /** Enables or suspends the expiry of unused groups. */
+  private void evict(Group group, String forGroupId, String reason) {
+    if (retention.hasUsableOffsets(group)) {
+      log.warn(
+          "Evicted consumer group '%s' with its offsets to make room for group '%s', because the coordinator %s. The group was idle since %s. If it returns, it starts like a new group, and may process its topics again. To prevent evictions, delete the groups that you no longer need"
+              .formatted(group.id, forGroupId, reason, Instant.ofEpochMilli(group.idleSinceMs())));
+    }
+    delete(group);
+  }
+
+  /** Returns the idle group that a new group with this ID would evict if it found no room. */
+  Optional<Group> groupToReplace(String newGroupId) {
+    return retention.replaceableBy(newGroupId, groups.values()).min(retention.evictionOrder());
+  }
+
+  /** Enables or suspends the expiry and the eviction of unused groups. */
   void setExpiryEnabled(boolean enabled) {
-    isExpiryEnabled = enabled;
+    retention.setEnabled(enabled);
+  }
+
+  /** Returns the principals that have created the groups. */
+  PrincipalLimits owners() {
+    return owners;
+  }
+
+  /**
+   * Returns whether a new group fits into the coordinator and into its owner's share. The owner
+   * must already have been charged for the group.
+   */
+  boolean hasRoomFor(String newGroupId) {
+    int freeCount = settings.maxGroups() - groups.size();
+    return freeCount > 0 && owners.countOf(owners.principalOf(newGroupId)) <= freeCount;
   }
 
   Set<String> ids() {
@@ -355,7 +395,7 @@ final class GroupRegistry {
         settings.validateSize(
             "subscription", newBytes, (long) group.membershipBytes() - oldBytes + newBytes);
     if (rejection == null) {
-      rejection = reserveHeap((long) newBytes - oldBytes);
+      rejection = reserveHeap(group.id, (long) newBytes - oldBytes);
     }
     if (rejection != null || partitionsOfAllTopics <= settings.maxPartitions()) {
       return rejection;
@@ -381,14 +421,20 @@ final class GroupRegistry {
 
   /**
    * Checks the limit on the number of groups and reserves heap, unless the group is already
-   * registered. Returns a rejection, or null on success.
+   * registered. At the limit, an idle group is evicted if possible. Returns a rejection, or null on
+   * success.
    */
   private @Nullable Failed admitGroup(Group group) {
     if (groups.containsKey(group.id)) {
       return null;
     }
-    if (groups.size() < settings.maxGroups()) {
-      return reserveHeap(overheadBytes(group));
+    if (hasRoomFor(group.id)) {
+      return reserveHeap(group.id, overheadBytes(group));
+    }
+    Optional<Group> replaced = groupToReplace(group.id);
+    if (replaced.isPresent()) {
+      evict(replaced.get(), group.id, "has no room for another group");
+      return null;
     }
     return limitReachedError(
         "the coordinator of group '%s' already has %s groups".formatted(group.id, groups.size()));
@@ -406,6 +452,10 @@ final class GroupRegistry {
     String problem = GroupRequestRules.validationErrorOf(commit);
     if (problem != null) {
       return new Failed(ErrorCode.INVALID_REQUEST, problem);
+    }
+    if (commit.offsets().isEmpty() && commit.memberId().isEmpty() && !group.exists()) {
+      // A consumer with assigned partitions reports that it runs, but has no offsets to keep.
+      return new Done(ErrorCode.NONE);
     }
     Group.Member member = group.members.get(commit.memberId());
     if (member != null && member.isNative()) {
@@ -485,6 +535,7 @@ final class GroupRegistry {
     if (rejection == null) {
       rejection =
           reserveHeap(
+              group.id,
               (long) group.offsetBytesWith(commit.offsets()) - group.offsetBytesWith(List.of()));
     }
     if (rejection != null) {
@@ -534,6 +585,7 @@ final class GroupRegistry {
 
   void delete(Group group) {
     groups.remove(group.id);
+    owners.remove(group.id);
     // If the group is recreated, it must queue a new record. A record that is already queued
     // precedes the deletion, which would erase it on replay.
     queuedGroupIds.remove(group.id);
@@ -599,6 +651,7 @@ final class GroupRegistry {
   void handleTopicsChanged(Map<String, TopicIdAndPartitionCount> newTopics, boolean loaded) {
     Map<String, TopicIdAndPartitionCount> before = topics;
     topics = newTopics;
+    retention.setTopics(newTopics.values());
     partitionsOfAllTopics =
         newTopics.values().stream().mapToInt(TopicIdAndPartitionCount::count).sum();
     if (!loaded) {
@@ -653,15 +706,8 @@ final class GroupRegistry {
       group.markIdle(wallClockMs);
       log.append(() -> idle);
     }
-    long retentionMs =
-        group.offsets.isEmpty()
-            ? Math.min(EMPTY_RETENTION_MS, settings.offsetsRetentionMs())
-            : settings.offsetsRetentionMs();
     // Do not expire a group that has a queued record, which could recreate the group on replay.
-    boolean expired =
-        isExpiryEnabled
-            && wallClockMs - group.idleSinceMs() >= retentionMs
-            && !queuedGroupIds.contains(group.id);
+    boolean expired = retention.isExpired(group, wallClockMs) && !queuedGroupIds.contains(group.id);
     if (expired) {
       queueDeletionRecord(group);
     }

@@ -1,7 +1,5 @@
 package io.tidemark.internal.coordinator.group;
 
-import static java.util.concurrent.TimeUnit.DAYS;
-
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.coordinator.CoordinatorSettings;
 import io.tidemark.internal.coordinator.group.record.GroupRecord;
@@ -19,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * @param log the limits for writing to the internal topic in which the coordinator stores its
  *     groups
  * @param offsetsRetentionMs how long offsets are kept after the last member has left and the last
- *     commit was made (KIP-211)
+ *     commit was made (KIP-211), or {@link #UNLIMITED_RETENTION}
  */
 public record GroupSettings(
     int maxGroups,
@@ -28,7 +26,8 @@ public record GroupSettings(
     CoordinatorSettings log,
     long offsetsRetentionMs) {
 
-  private static final long DEFAULT_OFFSETS_RETENTION_MS = DAYS.toMillis(7);
+  /** Keeps offsets as long as their topic, unless the coordinator is full. */
+  public static final long UNLIMITED_RETENTION = Long.MAX_VALUE;
 
   /**
    * The limit for all subscriptions of a group, which a classic group leader receives in one
@@ -43,7 +42,11 @@ public record GroupSettings(
           /* maxMembers= */ 1_000,
           /* maxMemberBytes= */ 256 << 10,
           CoordinatorSettings.DEFAULT,
-          DEFAULT_OFFSETS_RETENTION_MS);
+          UNLIMITED_RETENTION);
+
+  boolean keepsOffsetsWithTopic() {
+    return offsetsRetentionMs == UNLIMITED_RETENTION;
+  }
 
   /**
    * Returns the size limit for a group's committed offsets, and separately for its pending offsets,

@@ -52,6 +52,12 @@ final class CoordinatorFixture {
     return fixture;
   }
 
+  static CoordinatorFixture started(GroupSettings settings) {
+    CoordinatorFixture fixture = new CoordinatorFixture().with(settings);
+    fixture.startCoordinator(/* epoch= */ 1, /* partitions= */ 4);
+    return fixture;
+  }
+
   CoordinatorFixture with(GroupSettings newSettings) {
     settings = newSettings;
     return this;

@@ -50,7 +50,8 @@ class GroupCoordinatorTest {
               /* retryBackoffMs= */ 100),
           /* offsetsRetentionMs= */ 60_000);
 
-  private final CoordinatorFixture coordinator = CoordinatorFixture.withPartitions(4);
+  private final CoordinatorFixture coordinator =
+      CoordinatorFixture.started(GroupSettings.DEFAULT.withOffsetsRetention(RETENTION_MS));
 
   @Test
   void the_first_member_gets_all_partitions_once_its_generation_is_committed() {
@@ -401,7 +402,7 @@ class GroupCoordinatorTest {
     assertEquals(5, offsets().get(0).offset());
   }
 
-  private static final long RETENTION_MS = GroupSettings.DEFAULT.offsetsRetentionMs();
+  private static final long RETENTION_MS = 7 * 24 * 3_600_000L;
 
   /** Members that were there before a fail-over have a whole session from then on. */
   private static final long SESSION_MS = 10_000;

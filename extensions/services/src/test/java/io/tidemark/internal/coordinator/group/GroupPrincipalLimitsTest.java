@@ -11,7 +11,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class GroupPrincipalLimitsTest {
-  private final CoordinatorFixture coordinator = CoordinatorFixture.withPartitions(4);
+  /** With an explicit retention, no group is evicted. */
+  private final CoordinatorFixture coordinator =
+      CoordinatorFixture.started(GroupSettings.DEFAULT.withOffsetsRetention(60_000));
 
   private ErrorCode commit(int principal, String group) {
     var offset = new CommittedOffset(CoordinatorFixture.partition(0), 7, 3);
