@@ -56,6 +56,10 @@ final class TidemarkAdmin private[scaladsl] (val asJava: io.tidemark.client.Tide
   def setGroupOffsets(groupId: String, offsets: Map[TopicPartition, Long]): Future[Done] =
     asJava.setGroupOffsets(groupId, offsets.transform((_, it) => Long.box(it)).asJava).future
 
+  /** Moves a group past the records that were deleted before it read them, and returns the offsets that have changed. */
+  def acceptLostPositions(groupId: String): Future[Map[TopicPartition, Long]] =
+    asJava.acceptLostPositions(groupId).futureOf(_.asScala.toMap.transform((_, it) => it.longValue))
+
   /** Deletes a consumer group and its committed offsets. */
   def deleteGroup(groupId: String): Future[Done] = asJava.deleteGroup(groupId).future
 

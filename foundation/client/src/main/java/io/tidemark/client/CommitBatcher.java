@@ -136,6 +136,7 @@ final class CommitBatcher extends GraphStage<FlowShape<CommittableOffset, Commit
     private void add(CommittableOffset offset) {
       offset.warnIfAlreadyCovered();
       registration.registerConsumerOf(offset);
+      offset.markProcessed();
       batch.add(offset);
       int size = batch.size();
       if (size == 1) {

@@ -15,7 +15,9 @@ public interface Committable {
    * also completes, and that member reads the records again.
    *
    * <p>Fails with {@link GroupException} if the coordinator does not respond within the commit
-   * timeout, or the consumer has already shut down.
+   * timeout, or the consumer has already shut down. Fails with {@link IllegalStateException}, and
+   * commits nothing, if an earlier record of the same partition has not been committed, because its
+   * work may be unfinished.
    */
   CompletionStage<Done> commit();
 }

@@ -6,12 +6,13 @@ import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 
 /**
  * The position of a consumed record. Once it is committed, the group resumes after that record. A
- * commit also covers all earlier records of the partition, so commit offsets in order.
+ * commit also covers all earlier records of the partition, so commit each offset, in order.
  */
 public final class CommittableOffset implements Committable {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
@@ -62,6 +63,14 @@ public final class CommittableOffset implements Committable {
     return consumer;
   }
 
+  OffsetGapDetector gapDetector() {
+    return gapDetector;
+  }
+
+  long sequenceNumber() {
+    return sequenceNumber;
+  }
+
   /** Returns whether an earlier record of the partition has not been marked as processed yet. */
   boolean followsGap() {
     return gapDetector.hasGapBefore(sequenceNumber);
@@ -96,6 +105,21 @@ public final class CommittableOffset implements Committable {
 
   @Override
   public CompletionStage<Done> commit() {
+    return followsGap() ? rejectCommitAfterGap() : commitAllowingGaps();
+  }
+
+  CompletionStage<Done> rejectCommitAfterGap() {
+    return CompletableFuture.failedFuture(
+        new IllegalStateException(
+            "%s was not committed, because an earlier record of its partition has not been committed, and its work could be lost. Do not call commit() in a parallel mapAsync: return the offset from it, and pass it to a Committer. If all earlier records are finished or were dropped on purpose, call commitAllowingGaps()"
+                .formatted(this)));
+  }
+
+  /**
+   * Like {@link #commit}, but declares that all earlier records of the partition are finished, too.
+   * Use it if you process one record at a time, and drop messages or commit only some offsets.
+   */
+  public CompletionStage<Done> commitAllowingGaps() {
     warnIfAlreadyCovered();
     markProcessed();
     return consumer.commit(List.of(nextPosition));

@@ -1,8 +1,10 @@
 package io.tidemark.client;
 
 import akka.Done;
+import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -18,7 +20,12 @@ public final class CommittableOffsetBatch implements Committable {
   private final Map<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsetsByConsumer;
   private final int size;
 
-  private CommittableOffsetBatch(Builder builder) {
+  /** The offsets that count as processed only once the batch is committed, in emitted order. */
+  private final List<CommittableOffset> unprocessed;
+
+  private CommittableOffsetBatch(Builder builder, List<CommittableOffset> unprocessed) {
+    builder.mergeCurrentRun();
+    this.unprocessed = unprocessed;
     this.offsetsByConsumer = builder.offsetsByConsumer;
     this.size = builder.size;
   }
@@ -30,7 +37,11 @@ public final class CommittableOffsetBatch implements Committable {
   public static CommittableOffsetBatch of(List<CommittableOffset> offsets) {
     Builder batch = new Builder();
     offsets.forEach(batch::add);
-    return batch.build();
+    return new CommittableOffsetBatch(
+        batch,
+        offsets.stream()
+            .sorted(Comparator.comparingLong(CommittableOffset::sequenceNumber))
+            .toList());
   }
 
   static final class Builder {
@@ -45,7 +56,6 @@ public final class CommittableOffsetBatch implements Committable {
     private @Nullable CommittableOffset furthestOfRun;
 
     void add(CommittableOffset offset) {
-      offset.markProcessed();
       size++;
       if (furthestOfRun == null || !offset.isFromSameFeed(furthestOfRun)) {
         mergeCurrentRun();
@@ -69,9 +79,9 @@ public final class CommittableOffsetBatch implements Committable {
       return size;
     }
 
+    /** Returns the batch. The caller has marked its offsets as processed. */
     CommittableOffsetBatch build() {
-      mergeCurrentRun();
-      return new CommittableOffsetBatch(this);
+      return new CommittableOffsetBatch(this, List.of());
     }
   }
 
@@ -82,6 +92,23 @@ public final class CommittableOffsetBatch implements Committable {
 
   @Override
   public CompletionStage<Done> commit() {
+    Map<OffsetGapDetector, Long> lastInBatch = new HashMap<>();
+    for (CommittableOffset offset : unprocessed) {
+      Long previous = lastInBatch.put(offset.gapDetector(), offset.sequenceNumber());
+      boolean followsPrevious = previous != null && offset.sequenceNumber() <= previous + 1;
+      if (!followsPrevious && offset.followsGap()) {
+        return offset.rejectCommitAfterGap();
+      }
+    }
+    return commitAllowingGaps();
+  }
+
+  /**
+   * Like {@link #commit}, but declares that all earlier records of the partitions are finished,
+   * too.
+   */
+  public CompletionStage<Done> commitAllowingGaps() {
+    unprocessed.forEach(CommittableOffset::markProcessed);
     CompletableFuture<?>[] commits =
         offsetsByConsumer.entrySet().stream()
             .map(

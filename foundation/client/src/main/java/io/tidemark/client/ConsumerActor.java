@@ -36,6 +36,7 @@ import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.serialization.SerializationException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -63,8 +64,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   record Commit(List<CommittedOffset> offsets, CompletableFuture<Done> result) implements Command {}
 
   /**
-   * Moves the group's committed offset back, unless the partition's feed has been stopped
-   * meanwhile.
+   * Replaces the group's committed offset, even with a lower one, unless the partition's feed has
+   * been stopped meanwhile.
    */
   private record Rewind(
       BooleanSupplier isStopped, CommittedOffset offset, CompletableFuture<Done> result)
@@ -114,6 +115,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private record ResponseReceived(GroupAnswered reply) implements Command {}
 
   private record Tick() implements Command {}
+
+  private record KeepOffsets() implements Command {}
 
   /**
    * The application's listener has finished with an event.
@@ -167,6 +170,12 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
    */
   private static final Duration LAST_COMMIT_DELAY = Duration.ofMillis(200);
 
+  /** How often the positions after skipped records are committed while a partition is read. */
+  private static final Duration SKIP_COMMIT_INTERVAL = Duration.ofSeconds(1);
+
+  /** A third of the shortest {@code offsets-retention}. */
+  private static final Duration KEEP_OFFSETS_INTERVAL = Duration.ofSeconds(20);
+
   private final Setup setup;
   private final GroupMemberCore member;
   private final Executor listenerExecutor;
@@ -195,6 +204,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private Map<Integer, String> brokerAddresses = Map.of();
   private @Nullable ConsumerHandle handle;
   private long nextToken;
+  private long nextSkipCommitAt;
 
   /** Whether a stop or a shutdown was requested, or the consumer has begun to leave its group. */
   private boolean stopping;
@@ -231,7 +241,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             ? List.copyOf(subscribed.topics())
             : List.of();
     this.topicDiscovery = new TopicDiscovery(topics);
-    this.initialOffsets = new InitialGroupOffsets(settings);
+    this.initialOffsets = new InitialGroupOffsets(settings, topics);
     GroupMemberSettings memberSettings =
         new GroupMemberSettings(
             groupId,
@@ -255,6 +265,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     if (isGroupUsed) {
       timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
     }
+    if (isGroupUsed && topics.isEmpty()) {
+      timers.startTimerWithFixedDelay(new KeepOffsets(), Duration.ZERO, KEEP_OFFSETS_INTERVAL);
+    }
   }
 
   static Behavior<Command> create(Setup setup) {
@@ -270,6 +283,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         .onMessage(ResponseReceived.class, this::onResponseReceived)
         .onMessage(TransactionEnded.class, this::onTransactionEnded)
         .onMessage(Tick.class, this::onTick)
+        .onMessage(KeepOffsets.class, this::onKeepOffsets)
         .onMessage(MetadataReceived.class, this::onMetadataReceived)
         .onMessage(FeedEnded.class, this::onFeedEnded)
         .onMessage(ListenerCompleted.class, this::onListenerCompleted)
@@ -284,8 +298,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private Behavior<Command> onCommit(Commit commit) {
     Map<PartitionId, CommittedOffset> processedOffsets = new HashMap<>();
     commit.offsets().forEach(it -> processedOffsets.put(it.partition(), it));
-    for (PartitionFeed feed :
-        manuallyAssigned.isEmpty() ? assignedFeeds.values() : manuallyAssigned) {
+    for (PartitionFeed feed : feeds()) {
       CommittedOffset next = processedOffsets.get(feed.partitionId());
       if (next != null) {
         feed.markProcessed(next);
@@ -294,6 +307,39 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     long token = nextToken++;
     pendingCommits.put(token, commit.result());
     return execute(member.commit(token, commit.offsets(), now()));
+  }
+
+  private Collection<PartitionFeed> feeds() {
+    return manuallyAssigned.isEmpty() ? assignedFeeds.values() : manuallyAssigned;
+  }
+
+  /**
+   * Commits the positions after the records that these feeds have skipped, as far as all earlier
+   * records are processed. Returns the positions.
+   */
+  private List<CommittedOffset> commitSkippedRecords(Collection<PartitionFeed> feeds) {
+    CompletableFuture<Done> result = new CompletableFuture<>();
+    List<CommittedOffset> positions = new ArrayList<>();
+    for (PartitionFeed feed : feeds) {
+      CommittedOffset position = feed.pollSkippedPosition(result);
+      if (position != null) {
+        positions.add(position);
+      }
+    }
+    if (!positions.isEmpty()) {
+      onCommit(new Commit(positions, result));
+    }
+    return positions;
+  }
+
+  /**
+   * Tells the coordinator that the group is in use, which it cannot see from a consumer that is no
+   * member. The commit is empty, so that it overwrites no offset. A failure needs no handling,
+   * because the next attempt follows soon.
+   */
+  private Behavior<Command> onKeepOffsets(KeepOffsets command) {
+    setup.settings().client().groupCoordinators().commit(groupId, List.of());
+    return this;
   }
 
   private Behavior<Command> onRewind(Rewind rewind) {
@@ -335,6 +381,13 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
                         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
                         topic,
                         TopicDiscovery.NO_SUCH_TOPIC)));
+    if (now() >= nextSkipCommitAt) {
+      nextSkipCommitAt = now() + SKIP_COMMIT_INTERVAL.toNanos();
+      commitSkippedRecords(feeds());
+    } else {
+      // The handover of a stopped partition waits for this commit.
+      commitSkippedRecords(feeds().stream().filter(PartitionFeed::isStopped).toList());
+    }
     stopDrainingIfCancelled();
     Behavior<Command> next = execute(member.handleTimePassed(now()));
     return leavesAfterLastCommit ? leaveGroup() : next;
@@ -368,6 +421,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     String topicName = requireNonNull(topic.topic(), "a consumer's metadata requests name a topic");
     topicDiscovery.handleMetadata(topicName, topic.topicId() != null, now());
     if (!TopicName.GROUPS.equals(topicName)) {
+      initialOffsets.handleTopicDescribed(topicName, topic.topicId());
       return this;
     }
     if (topic.partitions().isEmpty()) {
@@ -385,7 +439,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       // stopped.
       return this;
     }
-    CommittedOffset offsetToAwait = awaitsCommits ? ended.feed().finalPosition() : null;
+    List<CommittedOffset> skipped = commitSkippedRecords(List.of(ended.feed()));
+    CommittedOffset offsetToAwait =
+        awaitsCommits ? ended.feed().finalPosition() : skipped.stream().findFirst().orElse(null);
     return execute(member.handlePartitionStopped(ended.partition(), offsetToAwait, now()));
   }
 
@@ -478,6 +534,13 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private Behavior<Command> execute(List<GroupMemberEffect> effects) {
     effects.forEach(this::execute);
+    // All partitions of an assignment must have started before their topic stops being new.
+    for (GroupMemberEffect effect : effects) {
+      if (effect instanceof GroupMemberEffect.Start(AssignedPartition assigned)
+          && (assigned.offset() >= 0 || setup.commitMode() == CommitMode.NONE)) {
+        initialOffsets.markKnown(assigned.topic(), assigned.partition().topicId());
+      }
+    }
     return hasLeftGroup ? Behaviors.stopped() : this;
   }
 
@@ -552,14 +615,22 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private void startPartition(AssignedPartition assigned) {
     TopicPartition partition =
         new TopicPartition(assigned.topic(), assigned.partition().partition());
-    StartPosition start =
-        assigned.offset() < 0
-            ? new StartPosition.Uncommitted()
-            : new StartPosition.At(assigned.offset(), assigned.leaderEpoch());
-    PartitionFeed feed = createFeed(partition, assigned.partition().topicId(), start);
+    PartitionFeed feed =
+        createFeed(partition, assigned.partition().topicId(), startPositionOf(assigned));
     assignedFeeds.put(assigned.partition(), feed);
     // Offer the feed only after the listener has returned, so that no record precedes the event.
     notifyListener(new ConsumerEvent.Assigned(partition), () -> offerToStream(feed));
+  }
+
+  private StartPosition startPositionOf(AssignedPartition assigned) {
+    if (assigned.offset() >= 0) {
+      return new StartPosition.At(assigned.offset(), assigned.leaderEpoch());
+    }
+    // A member that commits offsets agrees with the other members on the start of a new topic.
+    boolean startsNewTopicAlone =
+        setup.commitMode() == CommitMode.NONE
+            && initialOffsets.isNew(assigned.topic(), assigned.partition().topicId());
+    return startsNewTopicAlone ? new StartPosition.Earliest() : new StartPosition.Uncommitted();
   }
 
   private PartitionFeed createFeed(

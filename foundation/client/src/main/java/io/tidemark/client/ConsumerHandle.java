@@ -63,7 +63,10 @@ record ConsumerHandle(
     return sendToConsumer(result -> consumer.commit(offsets, result));
   }
 
-  /** Moves the group's committed offset back, unless the partition is no longer being read. */
+  /**
+   * Replaces the group's committed offset, even with a lower one, unless the partition is no longer
+   * being read.
+   */
   CompletionStage<Done> rewind(BooleanSupplier isStopped, CommittedOffset offset) {
     return sendToConsumer(result -> consumer.rewind(isStopped, offset, result));
   }

@@ -23,9 +23,14 @@ public final class ConsumerSettings<K, V> {
   /** Path of the settings in an actor system's configuration. */
   public static final String CONFIG_PATH = ConsumerConfig.CONFIG_PATH;
 
-  /** Where reading continues when the next offset is missing in the log. */
+  /**
+   * Where reading begins without a committed offset, and what happens if the next offset is missing
+   * in the log.
+   */
   public enum OffsetReset {
-    /** Continue at the oldest available record. */
+    /**
+     * Begin at the oldest available record, and also continue there if unread records were deleted.
+     */
     EARLIEST,
     /** Continue at the end of the partition, skipping the existing records. */
     LATEST,
@@ -33,7 +38,12 @@ public final class ConsumerSettings<K, V> {
      * Fail the stream with {@link NoOffsetForPartitionException}, {@link OffsetOutOfRangeException}
      * or {@link LogTruncationException}.
      */
-    FAIL
+    FAIL,
+    /**
+     * Begin at the oldest available record, but fail like {@link #FAIL} if the position is lost
+     * later. This is the default. {@link TidemarkAdmin#acceptLostPositions} lets a group continue.
+     */
+    EARLIEST_THEN_FAIL
   }
 
   /** How to handle a record whose key or value cannot be deserialized. */
@@ -67,7 +77,8 @@ public final class ConsumerSettings<K, V> {
     this.config = config;
     this.listener = listener;
     this.validated = ConsumerConfig.from(config);
-    this.offsetReset = OffsetReset.valueOf(validated.offsetReset().toUpperCase(Locale.ROOT));
+    this.offsetReset =
+        OffsetReset.valueOf(validated.offsetReset().toUpperCase(Locale.ROOT).replace('-', '_'));
     this.badRecords =
         BadRecords.valueOf(validated.badRecords().toUpperCase(Locale.ROOT).replace('-', '_'));
   }
@@ -139,7 +150,10 @@ public final class ConsumerSettings<K, V> {
   public ConsumerSettings<K, V> withOffsetReset(OffsetReset policy) {
     return with(
         "offset-reset",
-        Objects.requireNonNull(policy, "offset-reset").name().toLowerCase(Locale.ROOT));
+        Objects.requireNonNull(policy, "offset-reset")
+            .name()
+            .toLowerCase(Locale.ROOT)
+            .replace('_', '-'));
   }
 
   /**

@@ -10,7 +10,9 @@ import akka.stream.stage.AbstractInOutHandler;
 import akka.stream.stage.AsyncCallback;
 import akka.stream.stage.GraphStage;
 import akka.stream.stage.GraphStageLogic;
+import io.tidemark.client.ConsumerSettings.BadRecords;
 import io.tidemark.client.PartitionFeed.Fetched;
+import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
@@ -55,12 +57,16 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
   private final class Logic extends GraphStageLogic {
     private final Attributes attributes;
     private final BadRecordHandler badRecords = new BadRecordHandler(settings);
-    private final AsyncCallback<Throwable> deadLetterSent =
-        createAsyncCallback(this::handleDeadLetterResult);
+    private final FetchMemoryLimiter.OpenedBatch openedBatch =
+        settings.client().fetchMemory().newOpenedBatch();
 
     /** The fetch that is being emitted; null when it is finished. */
     private @Nullable Fetched fetched;
 
+    /** A fetch without further records, until its last record has been emitted or skipped. */
+    private @Nullable Fetched finishing;
+
+    private final AsyncCallback<Runnable> inStage = createAsyncCallback(Runnable::run);
     private boolean awaitsDeadLetter;
 
     Logic(Attributes attributes) {
@@ -73,6 +79,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
             @Override
             public void onPush() {
               fetched = grab(in);
+              fetched.records().chargeTo(openedBatch);
               releaseIfFinished();
               emitNext();
             }
@@ -108,8 +115,8 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
           ConsumerRecord<ByteBuffer, ByteBuffer> rawRecord = fetched.records().next();
           releaseIfFinished();
           if (feed.isStopped()) {
-            fetched = null;
-          } else if (!handleBadRecord(rawRecord, failure)) {
+            discardFetch();
+          } else if (!handleBadRecord(fetch, rawRecord, failure)) {
             return;
           }
           continue;
@@ -118,13 +125,15 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
         releaseIfFinished();
         if (feed.tryMarkEmitted(record)) {
           push(out, mapper.apply(fetch, record));
+          reportFinishedFetch();
           if (fetched == null && isClosed(in)) {
             completeStage();
           }
           return;
         }
-        fetched = null;
+        discardFetch();
       }
+      reportFinishedFetch();
       if (isClosed(in)) {
         completeStage();
       } else {
@@ -135,8 +144,23 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     /** Releases the current fetch response and its buffer memory if it has no more records. */
     private void releaseIfFinished() {
       if (fetched != null && !fetched.records().hasNext()) {
-        fetched.materialization().memoryShare().markEmitted(fetched.lastOffset());
+        fetched.materialization().memoryShare().markEmitted(fetched.end().offset() - 1);
+        finishing = fetched;
         fetched = null;
+        openedBatch.release();
+      }
+    }
+
+    private void discardFetch() {
+      fetched = null;
+      finishing = null;
+      openedBatch.release();
+    }
+
+    private void reportFinishedFetch() {
+      if (finishing != null) {
+        finishing.feed().markFinished(finishing);
+        finishing = null;
       }
     }
 
@@ -147,31 +171,33 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
      *     waiting for the write to the dead-letter topic
      */
     private boolean handleBadRecord(
-        ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
-      switch (settings.badRecords()) {
-        case SKIP -> badRecords.logSkipped(failure);
-        case DEAD_LETTER -> {
-          if (record.topic().equals(settings.validated().deadLetterTopic())) {
-            // The record comes from the dead-letter topic itself. A copy would be read and copied
-            // again and again, until the disk is full.
-            badRecords.logSkipped(failure);
-            return true;
-          }
-          awaitsDeadLetter = true;
-          badRecords
-              .sendToDeadLetterTopic(record, failure)
-              .whenComplete((done, sendFailure) -> deadLetterSent.invoke(sendFailure));
-          return false;
-        }
-        case STOP -> {
-          if (!supervisionResumes(failure)) {
-            failStage(failure);
-            return false;
-          }
-          badRecords.logSkipped(failure);
-        }
+        Fetched fetch,
+        ConsumerRecord<ByteBuffer, ByteBuffer> record,
+        SerializationException failure) {
+      if (settings.badRecords() == BadRecords.STOP && !supervisionResumes(failure)) {
+        failStage(failure);
+        return false;
       }
-      return true;
+      // From here on, a handover of the partition waits until the record is committed.
+      if (!fetch.feed().tryMarkEmitted(record)) {
+        discardFetch();
+        return true;
+      }
+      // The copy of a record from the dead-letter topic itself would be read and copied again and
+      // again, until the disk is full.
+      if (settings.badRecords() != BadRecords.DEAD_LETTER
+          || record.topic().equals(settings.validated().deadLetterTopic())) {
+        badRecords.logSkipped(failure);
+        fetch.feed().markSkipped(record, fetch.materialization());
+        return true;
+      }
+      awaitsDeadLetter = true;
+      badRecords
+          .sendToDeadLetterTopic(record, failure)
+          .whenComplete(
+              (done, sendFailure) ->
+                  inStage.invoke(() -> handleDeadLetterResult(fetch, record, sendFailure)));
+      return false;
     }
 
     private boolean supervisionResumes(SerializationException failure) {
@@ -181,17 +207,20 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
           .orElse(false);
     }
 
-    private void handleDeadLetterResult(@Nullable Throwable sendFailure) {
+    private void handleDeadLetterResult(
+        Fetched fetch, ConsumerRecord<?, ?> record, @Nullable Throwable sendFailure) {
       awaitsDeadLetter = false;
       if (sendFailure != null) {
         failStage(FailureCauses.unwrap(sendFailure));
       } else {
+        fetch.feed().markSkipped(record, fetch.materialization());
         emitNext();
       }
     }
 
     @Override
     public void postStop() {
+      openedBatch.release();
       badRecords.close();
     }
   }

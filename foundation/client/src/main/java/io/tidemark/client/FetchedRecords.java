@@ -1,7 +1,10 @@
 package io.tidemark.client;
 
 import io.tidemark.client.internal.KeyValueSerialization;
+import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
+import io.tidemark.client.internal.consumer.StartTimeFilter;
 import io.tidemark.client.internal.core.consumer.CompactionGapHeader;
+import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.replica.AbortedTransactionFilter;
@@ -42,6 +45,14 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
 
   private @Nullable RecordReader reader;
   private int leaderEpoch;
+
+  /** How many records of the current batch follow those of {@link #reader}, which has a part. */
+  private int countAfterReader;
+
+  /** Accounts for the decompressed batch; null if its size is not limited. */
+  private FetchMemoryLimiter.@Nullable OpenedBatch openedBatch;
+
+  private StartTimeFilter startTimeFilter = StartTimeFilter.NONE;
 
   /**
    * The offset at which to resume after the current batch. It skips directly following batches of
@@ -91,11 +102,27 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     return this;
   }
 
+  /** Omits the records that precede a replay from a time. */
+  FetchedRecords startingAt(StartTimeFilter filter) {
+    startTimeFilter = filter;
+    return this;
+  }
+
+  /** Keeps only as much of each decompressed batch as this account allows. */
+  void chargeTo(FetchMemoryLimiter.OpenedBatch account) {
+    openedBatch = account;
+  }
+
   @Override
   public boolean hasNext() {
     while (!isAtRecord) {
       if (reader != null && reader.next()) {
         isAtRecord = reader.offset() >= fromOffset && reader.offset() < untilOffset;
+        if (isAtRecord && startTimeFilter.drops(reader.offset(), reader.timestamp())) {
+          skip();
+        }
+      } else if (countAfterReader > 0) {
+        openRecords(visibleBatches.get(nextVisibleIndex - 1), countAfterReader);
       } else if (nextVisibleIndex < visibleBatches.size()) {
         openNextBatch();
       } else {
@@ -109,7 +136,7 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     RecordBatch batch = visibleBatches.get(nextVisibleIndex++);
     RecordBatch following =
         nextVisibleIndex < visibleBatches.size() ? visibleBatches.get(nextVisibleIndex) : null;
-    reader = batch.reader();
+    openRecords(batch, batch.recordCount());
     leaderEpoch = batch.leaderEpoch();
     for (;
         nextBatchIndex < batches.size() && batches.get(nextBatchIndex) != following;
@@ -119,6 +146,25 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
       if (batches.get(nextBatchIndex).leaderEpoch() == leaderEpoch) {
         offsetAfterBatch = Math.min(untilOffset, batches.get(nextBatchIndex).nextOffset());
       }
+    }
+  }
+
+  /** Opens the last {@code count} records of a batch, or as many of them as fit into memory. */
+  private void openRecords(RecordBatch batch, int count) {
+    RecordReader whole = batch.reader();
+    while (whole.remainingCount() > count) {
+      whole.next();
+    }
+    reader = whole;
+    countAfterReader = 0;
+    if (openedBatch == null || batch.compression() == Compression.NONE) {
+      return;
+    }
+    int allowedBytes = openedBatch.charge(whole.retainedBytes());
+    if (allowedBytes < whole.retainedBytes()) {
+      reader = whole.copyNext(allowedBytes);
+      countAfterReader = whole.remainingCount();
+      openedBatch.correct(reader.retainedBytes());
     }
   }
 
@@ -168,7 +214,7 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   }
 
   private long nextOffset(RecordReader current) {
-    return current.isAtLast() ? offsetAfterBatch : current.offset() + 1;
+    return current.isAtLast() && countAfterReader == 0 ? offsetAfterBatch : current.offset() + 1;
   }
 
   /** Consumes the record that {@link #hasNext} has found. */

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import akka.Done;
 import akka.actor.typed.ActorSystem;
+import akka.pattern.Patterns;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
@@ -21,6 +22,7 @@ import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.protocol.group.GroupResponse.GroupDescribed;
 import io.tidemark.internal.protocol.group.GroupResponse.GroupsListed;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -41,6 +43,14 @@ import java.util.stream.IntStream;
 final class GroupAdmin {
   /** The maximum number of concurrent lookups of end offsets or topics. */
   private static final int PARALLELISM = 16;
+
+  /** The number of concurrent checks of positions. A check at the log's end takes 500 ms. */
+  private static final int CHECK_PARALLELISM = 128;
+
+  /** How often, and at which interval, a commit is tried while a failing group has members. */
+  private static final int COMMIT_ATTEMPTS = 20;
+
+  private static final Duration COMMIT_BACKOFF = Duration.ofMillis(500);
 
   /** The description of a group that its coordinator does not know. */
   private static final GroupDescribed UNKNOWN_GROUP =
@@ -109,22 +119,18 @@ final class GroupAdmin {
         .fetchCommittedOffsets(groupId)
         .thenCompose(
             offsets ->
-                metadata
-                    .listTopics()
+                topicNames()
                     .thenCompose(
-                        topics -> {
-                          Map<UUID, String> topicNames = new HashMap<>();
-                          topics.forEach((name, id) -> topicNames.put(id, name));
-                          return fetchProgress(offsets, topicNames)
-                              .thenCombine(
-                                  describeMembership(groupId),
-                                  (progress, group) ->
-                                      new Results.Group(
-                                          groupId,
-                                          progress,
-                                          group.state(),
-                                          membersOf(group, topicNames)));
-                        }));
+                        topicNames ->
+                            fetchProgress(offsets, topicNames)
+                                .thenCombine(
+                                    describeMembership(groupId),
+                                    (progress, group) ->
+                                        new Results.Group(
+                                            groupId,
+                                            progress,
+                                            group.state(),
+                                            membersOf(group, topicNames)))));
   }
 
   /**
@@ -231,6 +237,79 @@ final class GroupAdmin {
                       commits.add(
                           new CommittedOffset(toPartitionId(partition, byName), offset, -1)));
               return coordinators.commit(groupId, commits);
+            });
+  }
+
+  CompletionStage<SortedMap<TopicPartition, Long>> acceptLostPositions(String groupId) {
+    return acceptLostPositions(groupId, COMMIT_ATTEMPTS);
+  }
+
+  /**
+   * Repeats the whole operation while the group has members, because a consumer that fails at its
+   * lost position joins the group for a moment with each restart.
+   */
+  private CompletionStage<SortedMap<TopicPartition, Long>> acceptLostPositions(
+      String groupId, int attemptsLeft) {
+    return coordinators
+        .fetchCommittedOffsets(groupId)
+        .thenCompose(
+            offsets -> topicNames().thenCompose(names -> moveLostOffsets(groupId, offsets, names)))
+        .exceptionallyCompose(
+            thrown -> {
+              boolean hasMembers =
+                  FailureCauses.unwrap(thrown) instanceof GroupException cause
+                      && cause.error() == ErrorCode.UNKNOWN_MEMBER_ID;
+              if (!hasMembers || attemptsLeft == 1) {
+                return CompletableFuture.failedFuture(thrown);
+              }
+              return ForeignStages.detach(
+                  Patterns.after(
+                      COMMIT_BACKOFF,
+                      system,
+                      () -> acceptLostPositions(groupId, attemptsLeft - 1)));
+            });
+  }
+
+  private CompletionStage<SortedMap<TopicPartition, Long>> moveLostOffsets(
+      String groupId, List<CommittedOffset> offsets, Map<UUID, String> topicNames) {
+    return Source.from(offsets)
+        .filter(it -> topicNames.containsKey(it.partition().topicId()))
+        .mapAsync(
+            CHECK_PARALLELISM,
+            it -> replacementOf(it, toTopicPartition(it.partition(), topicNames)))
+        .mapConcat(replacement -> replacement)
+        .runWith(ForeignStages.detachSink(Sink.seq()), system)
+        .thenCompose(
+            moved -> {
+              SortedMap<TopicPartition, Long> result = new TreeMap<>(TopicPartition.ORDER);
+              moved.forEach(
+                  it -> result.put(toTopicPartition(it.partition(), topicNames), it.offset()));
+              return moved.isEmpty()
+                  ? CompletableFuture.completedFuture(result)
+                  : coordinators.commit(groupId, moved).thenApply(done -> result);
+            });
+  }
+
+  /** Returns the offset that replaces a lost one, or nothing if the committed offset is valid. */
+  private CompletionStage<List<CommittedOffset>> replacementOf(
+      CommittedOffset committed, TopicPartition partition) {
+    return readers
+        .openLeaderReader(partition.topic(), partition.partition())
+        .thenCompose(
+            reader ->
+                LostPositions.nextValidPosition(reader, committed)
+                    .whenComplete((position, failure) -> reader.stop()))
+        .thenApply(position -> position.equals(committed) ? List.of() : List.of(position));
+  }
+
+  private CompletionStage<Map<UUID, String>> topicNames() {
+    return metadata
+        .listTopics()
+        .thenApply(
+            topics -> {
+              Map<UUID, String> names = new HashMap<>();
+              topics.forEach((name, id) -> names.put(id, name));
+              return names;
             });
   }
 

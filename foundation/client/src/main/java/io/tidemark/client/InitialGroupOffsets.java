@@ -4,6 +4,7 @@ import akka.pattern.Patterns;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.internal.LoggerNames;
+import io.tidemark.client.internal.consumer.SubscribedTopics;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
@@ -15,22 +16,26 @@ import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
 /**
- * Determines where a new consumer group with {@code offset-reset = latest} starts in a topic, if
- * its members commit offsets. This class is thread-safe.
+ * Determines where a consumer starts in a partition for which its group has not told it an offset.
+ * That takes most care in a group with {@code offset-reset = latest}. This class is thread-safe.
  *
  * <p>Jumping to the end whenever a partition has no committed offset would lose records, for
  * example after a restart before the first commit, or in a newly added partition. The group
  * therefore commits the end offsets of all partitions at once when it first reads the topic. A
- * partition without an offset must then have been added later, and is read from its beginning.
+ * partition without an offset must then have been added later, and is read from its beginning. So
+ * is a whole topic that was created, or created again, after the group had subscribed to it.
  */
 final class InitialGroupOffsets {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
@@ -44,20 +49,60 @@ final class InitialGroupOffsets {
    * The running lookup of the group's offsets for each topic ID, which all partitions of the topic
    * share.
    */
-  private final Map<UUID, CompletableFuture<Map<Integer, Long>>> pendingLookups =
+  private final Map<UUID, CompletableFuture<Map<Integer, CommittedOffset>>> pendingLookups =
       new ConcurrentHashMap<>();
 
-  InitialGroupOffsets(ConsumerSettings<?, ?> settings) {
+  /**
+   * The ID with which this consumer knows each subscribed topic, as in {@link SubscribedTopics}.
+   */
+  private final Map<String, UUID> knownTopicIds = new ConcurrentHashMap<>();
+
+  private final boolean startsAtEnd;
+
+  /**
+   * Creates the lookup for one consumer.
+   *
+   * @param topics the subscribed topics; empty if the partitions are assigned manually
+   */
+  InitialGroupOffsets(ConsumerSettings<?, ?> settings, List<String> topics) {
     this.settings = settings;
     this.client = settings.client();
+    this.startsAtEnd =
+        !topics.isEmpty() && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST;
+    for (String topic : startsAtEnd ? topics : List.<String>of()) {
+      UUID knownId = client.subscribedTopics().get(settings.validated().groupId(), topic);
+      if (knownId != null) {
+        knownTopicIds.put(topic, knownId);
+      }
+    }
+  }
+
+  /** Notes the state in which the consumer first finds a topic. The ID is null if it is missing. */
+  void handleTopicDescribed(String topic, @Nullable UUID topicId) {
+    if (!knownTopicIds.containsKey(topic)) {
+      markKnown(topic, Objects.requireNonNullElse(topicId, SubscribedTopics.MISSING));
+    }
+  }
+
+  /** Notes that the group has a position in the topic, which thus no longer counts as new. */
+  void markKnown(String topic, UUID topicId) {
+    if (startsAtEnd) {
+      knownTopicIds.put(topic, topicId);
+      client.subscribedTopics().put(settings.validated().groupId(), topic, topicId);
+    }
+  }
+
+  /** Returns whether a group with {@code latest} was subscribed before this topic was created. */
+  boolean isNew(String topic, UUID topicId) {
+    return !knownTopicIds.getOrDefault(topic, topicId).equals(topicId);
   }
 
   /**
-   * Returns the group's committed offsets in a topic by partition, after committing the end offsets
-   * if there are none. It retries while the topic is unavailable, until {@code isStopped} returns
-   * true.
+   * Returns the group's committed offsets in a topic by partition. If there are none, a member of a
+   * group with {@code latest} first commits the initial offsets. It retries while the topic is
+   * unavailable, until {@code isStopped} returns true.
    */
-  CompletionStage<Map<Integer, Long>> resolve(
+  CompletionStage<Map<Integer, CommittedOffset>> resolve(
       String topic, UUID topicId, BooleanSupplier isStopped) {
     pendingLookups.values().removeIf(CompletableFuture::isDone);
     return pendingLookups
@@ -85,46 +130,51 @@ final class InitialGroupOffsets {
             && topic.error() != ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   }
 
-  private CompletionStage<Map<Integer, Long>> fetchOrInitializeOffsets(String topic, UUID topicId) {
+  private CompletionStage<Map<Integer, CommittedOffset>> fetchOrInitializeOffsets(
+      String topic, UUID topicId) {
     return client
         .groupCoordinators()
         .fetchCommittedOffsets(settings.validated().groupId())
         .thenCompose(
             committed -> {
-              Map<Integer, Long> offsets =
+              Map<Integer, CommittedOffset> offsets =
                   committed.stream()
                       .filter(it -> it.partition().topicId().equals(topicId))
-                      .collect(
-                          Collectors.toMap(
-                              it -> it.partition().partition(), CommittedOffset::offset));
-              if (!offsets.isEmpty()) {
+                      .collect(Collectors.toMap(it -> it.partition().partition(), it -> it));
+              if (!offsets.isEmpty() || !startsAtEnd) {
+                markKnown(topic, topicId);
                 return CompletableFuture.completedFuture(offsets);
               }
               // Read the offsets back after the commit, because another member's commit may have
               // won.
-              return commitEndOffsets(topic, topicId)
+              return commitInitialOffsets(topic, topicId)
                   .thenCompose(done -> fetchOrInitializeOffsets(topic, topicId));
             });
   }
 
   /**
-   * Commits the end offsets of all partitions. The coordinator ignores this commit if the group
-   * already has an offset in the topic.
+   * Commits the end offsets of all partitions, or their beginning if the topic is new. The
+   * coordinator ignores this commit if the group already has an offset in the topic.
    */
-  private CompletionStage<GroupResponse.Done> commitEndOffsets(String topic, UUID topicId) {
+  private CompletionStage<GroupResponse.Done> commitInitialOffsets(String topic, UUID topicId) {
     return client
         .describeTopic(topic)
-        .thenCompose(described -> fetchEndOffsets(topic, topicId, described))
+        .thenCompose(described -> findInitialOffsets(topic, topicId, described))
         .thenApply(
-            endOffsets ->
-                CommitOffsets.ofInitialOffsets(settings.validated().groupId(), endOffsets))
+            offsets -> CommitOffsets.ofInitialOffsets(settings.validated().groupId(), offsets))
         .thenCompose(commit -> client.groupCoordinators().send(commit, GroupResponse.Done.class));
   }
 
-  private CompletionStage<List<CommittedOffset>> fetchEndOffsets(
+  private CompletionStage<List<CommittedOffset>> findInitialOffsets(
       String topic, UUID topicId, TopicDescription described) {
     if (!topicId.equals(described.topicId())) {
       throw new TopicException(ErrorCode.UNKNOWN_TOPIC_ID, topic, "it was created again");
+    }
+    if (isNew(topic, topicId)) {
+      return CompletableFuture.completedFuture(
+          IntStream.range(0, described.partitions().size())
+              .mapToObj(i -> new CommittedOffset(new PartitionId(topicId, i), 0, -1))
+              .toList());
     }
     return Source.range(0, described.partitions().size() - 1)
         .mapAsync(PARALLELISM, i -> fetchEndOffset(topic, new PartitionId(topicId, i)))

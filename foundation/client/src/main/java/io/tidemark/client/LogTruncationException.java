@@ -25,6 +25,14 @@ public final class LogTruncationException extends TidemarkException {
     this.lastEpoch = truncation.lastEpoch();
   }
 
+  /** Creates a copy of an exception with a message that says more. */
+  LogTruncationException(LogTruncationException original, String message) {
+    super(ErrorCode.OFFSET_OUT_OF_RANGE, message);
+    this.offset = original.offset;
+    this.divergesAt = original.divergesAt;
+    this.lastEpoch = original.lastEpoch;
+  }
+
   /** Returns the offset that would have been read next. */
   public long offset() {
     return offset;

@@ -32,6 +32,13 @@ public final class OffsetOutOfRangeException extends TidemarkException {
     this.hasForeignEpoch = true;
   }
 
+  /** Creates a copy of an exception with a message that says more. */
+  OffsetOutOfRangeException(OffsetOutOfRangeException original, String message) {
+    super(ErrorCode.OFFSET_OUT_OF_RANGE, message);
+    this.offset = original.offset;
+    this.hasForeignEpoch = original.hasForeignEpoch;
+  }
+
   /** Returns whether the position has a leader epoch that the partition has never reached. */
   boolean hasForeignEpoch() {
     return hasForeignEpoch;

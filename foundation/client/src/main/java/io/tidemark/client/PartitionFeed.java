@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import static java.util.Objects.requireNonNull;
 
+import akka.Done;
 import akka.NotUsed;
 import akka.japi.Pair;
 import akka.stream.KillSwitches;
@@ -12,12 +13,17 @@ import io.tidemark.client.ConsumerSettings.OffsetReset;
 import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.client.internal.consumer.OffsetGapDetector;
+import io.tidemark.client.internal.consumer.SkippedRecords;
+import io.tidemark.client.internal.consumer.StartTimeFilter;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.replica.FetchResponse;
+import java.time.Instant;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -48,12 +54,13 @@ final class PartitionFeed {
   /**
    * The records of one fetch.
    *
-   * @param lastOffset the last fetched offset, which may be that of a marker or an aborted record
+   * @param end the position after the last fetched offset, which may be that of a marker or an
+   *     aborted record
    */
   record Fetched(
       PartitionFeed feed,
       FetchedRecords records,
-      long lastOffset,
+      ReadPosition end,
       Materialization materialization) {}
 
   /**
@@ -67,9 +74,12 @@ final class PartitionFeed {
   record Materialization(
       FetchMemoryLimiter.Share memoryShare,
       OffsetGapDetector gapDetector,
+      SkippedRecords skippedRecords,
       AtomicLong expectedOffset) {
-    Materialization(FetchMemoryLimiter.Share memoryShare) {
-      this(memoryShare, new OffsetGapDetector(), new AtomicLong(-1));
+    static Materialization of(FetchMemoryLimiter.Share memoryShare) {
+      OffsetGapDetector gapDetector = new OffsetGapDetector();
+      return new Materialization(
+          memoryShare, gapDetector, new SkippedRecords(gapDetector), new AtomicLong(-1));
     }
   }
 
@@ -105,6 +115,9 @@ final class PartitionFeed {
 
   private final OffsetReset offsetReset;
 
+  /** The group at whose offset the consumer starts again after a failure, or empty. */
+  private final String groupOfPosition;
+
   /**
    * Whether the feed fails if the topic is deleted and created again, because its positions are
    * stored with the old topic's ID, or because it must not skip records.
@@ -119,7 +132,17 @@ final class PartitionFeed {
 
   private final int fetchMaxBytes;
   private final SharedKillSwitch killSwitch;
-  private final PartitionOffset.OffsetCounters counters = new PartitionOffset.OffsetCounters();
+
+  /** The skipped records of the latest run of {@link #source}; null before the first run. */
+  private volatile @Nullable SkippedRecords skippedRecords;
+
+  private volatile StartTimeFilter startTimeFilter = StartTimeFilter.NONE;
+
+  /**
+   * Whether the feed was asked for the oldest available records, and has not fetched yet. If
+   * retention deletes them just then, no position is lost.
+   */
+  private volatile boolean followsLogStart;
 
   /** Where the next run of {@link #source} begins. */
   private volatile StartPosition startPosition;
@@ -162,10 +185,13 @@ final class PartitionFeed {
     boolean resumesAtGivenPosition =
         context.isManuallyAssigned() && startPosition instanceof StartPosition.At;
     this.offsetReset = resumesAtGivenPosition ? OffsetReset.FAIL : settings.offsetReset();
+    boolean startsAtGroupOffset =
+        !context.isManuallyAssigned()
+            || (commitsOffsets && startPosition instanceof StartPosition.Uncommitted);
+    this.groupOfPosition = startsAtGroupOffset ? settings.validated().groupId() : "";
     this.usesInitialGroupOffsets = commitsInGroup && offsetReset == OffsetReset.LATEST;
     this.failsIfTopicRecreated =
-        context.isManuallyAssigned()
-            && (context.commitsOffsets() || offsetReset == OffsetReset.FAIL);
+        context.isManuallyAssigned() && (context.commitsOffsets() || failsAtLostPosition());
     this.killSwitch = KillSwitches.shared(partition.toString());
   }
 
@@ -176,10 +202,14 @@ final class PartitionFeed {
         new ConsumerContext(
             settings,
             /* consumer= */ null,
-            new InitialGroupOffsets(settings),
+            new InitialGroupOffsets(settings, /* topics= */ List.of()),
             /* isManuallyAssigned= */ true,
             /* commitsOffsets= */ false);
     return new PartitionFeed(partition, /* topicId= */ null, start, context);
+  }
+
+  private boolean failsAtLostPosition() {
+    return offsetReset == OffsetReset.FAIL || offsetReset == OffsetReset.EARLIEST_THEN_FAIL;
   }
 
   TopicPartition partition() {
@@ -236,17 +266,52 @@ final class PartitionFeed {
 
   /**
    * Advances the emitted position past a record, unless the feed has been stopped. Call this method
-   * directly before emitting the record.
+   * directly before emitting or skipping the record.
    *
    * @return false when the record must not be emitted, because another consumer may already have
    *     the partition
    */
   boolean tryMarkEmitted(ConsumerRecord<?, ?> record) {
-    ReadPosition next = new ReadPosition(record.nextOffset(), record.leaderEpoch());
+    return tryAdvanceTo(new ReadPosition(record.nextOffset(), record.leaderEpoch()));
+  }
+
+  private boolean tryAdvanceTo(ReadPosition next) {
     // Update atomically, so that only a stop rejects the record, and not a concurrent update by a
     // cancelled run that is still emitting.
     return emittedPosition.accumulateAndGet(next, (old, updated) -> old == STOPPED ? old : updated)
         != STOPPED;
+  }
+
+  /** Lets the consumer commit past a bad record, for which {@link #tryMarkEmitted} was called. */
+  void markSkipped(ConsumerRecord<?, ?> record, Materialization materialization) {
+    markSkipped(new ReadPosition(record.nextOffset(), record.leaderEpoch()), materialization);
+  }
+
+  private void markSkipped(ReadPosition next, Materialization materialization) {
+    if (commitsOffsets) {
+      materialization
+          .skippedRecords()
+          .add(new CommittedOffset(requirePartitionId(), next.offset(), next.lastEpoch()));
+    }
+  }
+
+  /**
+   * Lets the consumer commit past the markers and aborted records at the end of a fetch whose
+   * records have all been emitted. If the group's offset stayed before them, their deletion would
+   * look like a lost position.
+   */
+  void markFinished(Fetched fetched) {
+    if (commitsOffsets
+        && emittedPosition.get().offset() < fetched.end().offset()
+        && tryAdvanceTo(fetched.end())) {
+      markSkipped(fetched.end(), fetched.materialization());
+    }
+  }
+
+  /** See {@link SkippedRecords#poll}. */
+  @Nullable CommittedOffset pollSkippedPosition(CompletionStage<Done> commit) {
+    SkippedRecords skipped = skippedRecords;
+    return skipped == null ? null : skipped.poll(commit);
   }
 
   CommittableOffset committableOffsetOf(
@@ -259,8 +324,11 @@ final class PartitionFeed {
         gapDetector);
   }
 
-  PartitionOffset transactionalOffsetOf(ConsumerRecord<?, ?> record) {
-    return new PartitionOffset(committableOffsetOf(record, counters.gapDetector), counters);
+  PartitionOffset transactionalOffsetOf(
+      ConsumerRecord<?, ?> record, Materialization materialization) {
+    return new PartitionOffset(
+        committableOffsetOf(record, materialization.gapDetector()),
+        materialization.skippedRecords());
   }
 
   /**
@@ -307,7 +375,8 @@ final class PartitionFeed {
   }
 
   private Source<Fetched, NotUsed> fetchSource(PartitionReader reader, CompletionStage<Long> end) {
-    Materialization materialization = new Materialization(client.fetchMemory().openShare());
+    Materialization materialization = Materialization.of(client.fetchMemory().openShare());
+    skippedRecords = materialization.skippedRecords();
     return Source.completionStage(resolveStartPosition(reader, startPosition))
         .flatMapConcat(
             position ->
@@ -350,32 +419,122 @@ final class PartitionFeed {
    */
   private CompletionStage<ReadPosition> resolveStartPosition(
       PartitionReader reader, StartPosition startPosition) {
-    if (startPosition instanceof StartPosition.At position) {
-      return CompletableFuture.completedFuture(
-          new ReadPosition(position.offset(), position.lastEpoch()));
+    return switch (startPosition) {
+      case StartPosition.At at ->
+          CompletableFuture.completedFuture(new ReadPosition(at.offset(), at.lastEpoch()));
+      case StartPosition.Since since -> startAtTime(reader, since.time());
+      case StartPosition.Earliest _ -> startAtLogStart(reader);
+      case StartPosition.Latest _ -> startAtEnd(reader);
+      case StartPosition.Uncommitted _ -> startAtGroupOffset(reader);
+    };
+  }
+
+  private CompletionStage<ReadPosition> startAtLogStart(PartitionReader reader) {
+    followsLogStart = true;
+    return reader.earliest().thenApply(offset -> new ReadPosition(offset, -1));
+  }
+
+  private CompletionStage<ReadPosition> startAtTime(PartitionReader reader, Instant time) {
+    followsLogStart = true;
+    // Read the end offset before searching. Otherwise a record that arrives between the two
+    // requests would be skipped.
+    return reader
+        .latest()
+        .thenCompose(last -> reader.firstSince(time).thenApply(found -> found.orElse(last)))
+        .thenCompose(
+            offset ->
+                fetchHighWatermark()
+                    .thenApply(
+                        highWatermark -> {
+                          startTimeFilter = new StartTimeFilter(time.toEpochMilli(), highWatermark);
+                          return new ReadPosition(offset, -1);
+                        }));
+  }
+
+  private CompletionStage<Long> fetchHighWatermark() {
+    return client
+        .reader(partition.topic(), partition.partition(), IsolationLevel.READ_UNCOMMITTED)
+        .thenCompose(reader -> reader.latest().whenComplete((offset, failure) -> reader.stop()));
+  }
+
+  /**
+   * Starts at the log's end. If the feed has to wait for its partition to be created, none of the
+   * records is older than the feed, so it starts at the first one.
+   */
+  private CompletionStage<ReadPosition> startAtEnd(PartitionReader reader) {
+    CompletionStage<Boolean> isMissing =
+        assignedTopicId != null
+            ? CompletableFuture.completedFuture(false)
+            : client
+                .metadata()
+                .fetchMetadata(partition.topic())
+                .handle(
+                    (topic, failure) ->
+                        failure == null && topic.partitions().size() <= partition.partition());
+    return reader
+        .latest()
+        .thenCompose(
+            end ->
+                isMissing.thenCompose(
+                    it -> it ? reader.earliest() : CompletableFuture.completedFuture(end)))
+        .thenApply(this::rememberStartOffset);
+  }
+
+  /** Starts where the group is in this partition, although its assignment has named no offset. */
+  private CompletionStage<ReadPosition> startAtGroupOffset(PartitionReader reader) {
+    if (!commitsOffsets || (commitsInGroup && !usesInitialGroupOffsets)) {
+      return startWithoutOffset(reader);
     }
-    CompletionStage<Long> offset;
-    if (startPosition instanceof StartPosition.Since since) {
-      // Read the end offset before searching. Otherwise a record that arrives between the two
-      // requests would be skipped.
-      offset =
-          reader
-              .latest()
-              .thenCompose(
-                  last -> reader.firstSince(since.time()).thenApply(found -> found.orElse(last)));
-    } else if (startPosition instanceof StartPosition.Earliest) {
-      offset = reader.earliest();
-    } else if (startPosition instanceof StartPosition.Latest) {
-      offset = reader.latest();
-    } else if (startPosition instanceof StartPosition.Uncommitted) {
-      offset =
-          usesInitialGroupOffsets
-              ? initialGroupOffset(reader)
-              : offsetByResetPolicy(reader, new NoOffsetForPartitionException(partition));
-    } else {
-      throw new IllegalArgumentException("unknown start " + startPosition);
+    return findTopicId(reader)
+        .thenCompose(topicId -> initialOffsets.resolve(partition.topic(), topicId, this::isStopped))
+        .thenCompose(
+            offsets -> {
+              CommittedOffset committed = offsets.get(partition.partition());
+              if (committed != null) {
+                return CompletableFuture.completedFuture(
+                    new ReadPosition(committed.offset(), committed.leaderEpoch()));
+              }
+              // With initial offsets, the partition was added after the group first read the topic.
+              return usesInitialGroupOffsets ? startAtLogStart(reader) : startWithoutOffset(reader);
+            });
+  }
+
+  private CompletionStage<UUID> findTopicId(PartitionReader reader) {
+    if (assignedTopicId != null) {
+      return CompletableFuture.completedFuture(assignedTopicId);
     }
-    return offset.thenApply(this::rememberStartOffset);
+    // Unlike the description, the reader waits for a topic that does not exist yet.
+    return reader
+        .earliest()
+        .thenCompose(earliest -> client.describeTopic(partition.topic()))
+        .thenApply(
+            topic -> {
+              partitionId = new PartitionId(topic.topicId(), partition.partition());
+              return topic.topicId();
+            });
+  }
+
+  private CompletionStage<ReadPosition> startWithoutOffset(PartitionReader reader) {
+    return switch (offsetReset) {
+      case EARLIEST_THEN_FAIL -> startAtLogStart(reader).thenCompose(this::commitStart);
+      case EARLIEST -> startAtLogStart(reader);
+      case LATEST -> startAtEnd(reader);
+      case FAIL -> CompletableFuture.failedFuture(new NoOffsetForPartitionException(partition));
+    };
+  }
+
+  /**
+   * Commits the position at which the group begins. Without an offset in the partition, the group
+   * could not notice later that records were deleted before it read them.
+   */
+  private CompletionStage<ReadPosition> commitStart(ReadPosition start) {
+    if (!commitsOffsets || consumer == null || partitionId == null) {
+      return CompletableFuture.completedFuture(start);
+    }
+    return consumer
+        .rewind(
+            this::isStopped, new CommittedOffset(partitionId, start.offset(), start.lastEpoch()))
+        .thenApply(done -> start);
   }
 
   /**
@@ -390,25 +549,6 @@ final class PartitionFeed {
   }
 
   /**
-   * Returns the offset at which a group with {@code offset-reset = latest} starts in this
-   * partition. A partition that was added after the group first read the topic starts at its
-   * earliest offset.
-   */
-  private CompletionStage<Long> initialGroupOffset(PartitionReader reader) {
-    return initialOffsets
-        .resolve(
-            partition.topic(),
-            requireNonNull(
-                assignedTopicId,
-                "only partitions that a group has assigned use its initial offsets"),
-            this::isStopped)
-        .thenApply(offsets -> offsets.get(partition.partition()))
-        .thenCompose(
-            offset ->
-                offset == null ? reader.earliest() : CompletableFuture.completedFuture(offset));
-  }
-
-  /**
    * Returns the valid offset closest to one that is out of range. A forward jump is not committed,
    * so jumping to the log's end would skip more records with every restart.
    */
@@ -420,19 +560,6 @@ final class PartitionFeed {
                 outOfRangeOffset < earliest
                     ? CompletableFuture.completedFuture(earliest)
                     : reader.latest());
-  }
-
-  /**
-   * Returns the offset that the {@code offset-reset} policy selects, or fails with the given
-   * exception if the policy is {@code fail}.
-   */
-  private CompletionStage<Long> offsetByResetPolicy(
-      PartitionReader reader, RuntimeException failure) {
-    return switch (offsetReset) {
-      case EARLIEST -> reader.earliest();
-      case LATEST -> reader.latest();
-      case FAIL -> CompletableFuture.failedFuture(failure);
-    };
   }
 
   /**
@@ -466,16 +593,21 @@ final class PartitionFeed {
                 partitionId = new PartitionId(fetchResult.topicId(), partition.partition());
               } else if (failsIfTopicRecreated
                   && !partitionId.topicId().equals(fetchResult.topicId())) {
-                throw new ReadException(
-                    ErrorCode.UNKNOWN_TOPIC_ID,
-                    partition.topic(),
-                    partition.partition(),
-                    "the topic was deleted and created again, so the position belongs to another topic; restart the consumer, and clear a position that you have stored");
+                throw topicRecreatedException();
               }
+              followsLogStart = false;
               return CompletableFuture.completedFuture(
                   handleFetchResult(fetchResult, from, materialization));
             })
         .thenCompose(result -> result);
+  }
+
+  private ReadException topicRecreatedException() {
+    return new ReadException(
+        ErrorCode.UNKNOWN_TOPIC_ID,
+        partition.topic(),
+        partition.partition(),
+        "the topic was deleted and created again, so the position belongs to another topic; restart the consumer, and clear a position that you have stored");
   }
 
   /**
@@ -498,38 +630,69 @@ final class PartitionFeed {
                 response,
                 from.offset(),
                 next.offset())
-            .withGapHeaders(materialization.expectedOffset());
+            .withGapHeaders(materialization.expectedOffset())
+            .startingAt(startTimeFilter);
     materialization.memoryShare().addResponse(next.offset() - 1, response.records().remaining());
-    return Pair.create(
-        next, Optional.of(new Fetched(this, records, next.offset() - 1, materialization)));
+    return Pair.create(next, Optional.of(new Fetched(this, records, next, materialization)));
   }
 
   /**
    * Chooses where to continue after a log truncation or an out-of-range offset, and notifies the
-   * application's listener. Other failures are passed on, as are these two with {@code offset-reset
-   * = fail}.
+   * application's listener. Other failures are passed on, as are these two if {@code offset-reset}
+   * says so.
    */
   private CompletionStage<ReadPosition> recoverPosition(
       PartitionReader reader, ReadPosition from, Throwable failure) {
-    if (failure instanceof LogTruncationException truncated && offsetReset != OffsetReset.FAIL) {
-      long next = truncated.divergesAt();
-      return notifyListener(
-          new ConsumerEvent.Truncated(partition, from.offset(), next),
-          new ReadPosition(next, truncated.lastEpoch()));
+    return switch (failure) {
+      case LogTruncationException truncated when !failsAtLostPosition() ->
+          notifyListener(
+              new ConsumerEvent.Truncated(partition, from.offset(), truncated.divergesAt()),
+              new ReadPosition(truncated.divergesAt(), truncated.lastEpoch()));
+      case LogTruncationException truncated when offsetReset == OffsetReset.EARLIEST_THEN_FAIL ->
+          CompletableFuture.failedFuture(
+              LostPositions.explain(truncated, partition, groupOfPosition));
+      case OffsetOutOfRangeException outOfRange when !failsAtLostPosition() ->
+          resetOffset(reader, outOfRange)
+              .thenCompose(
+                  next ->
+                      notifyListener(
+                          new ConsumerEvent.OutOfRange(partition, from.offset(), next),
+                          new ReadPosition(next, -1)));
+      case OffsetOutOfRangeException outOfRange
+          when followsLogStart || offsetReset == OffsetReset.EARLIEST_THEN_FAIL ->
+          reader.earliest().thenCompose(logStart -> followLogStartOrFail(outOfRange, logStart));
+      default -> CompletableFuture.failedFuture(failure);
+    };
+  }
+
+  private CompletionStage<Long> resetOffset(
+      PartitionReader reader, OffsetOutOfRangeException outOfRange) {
+    if (usesInitialGroupOffsets && !outOfRange.hasForeignEpoch()) {
+      return nearestValidOffset(reader, outOfRange.offset());
     }
-    if (failure instanceof OffsetOutOfRangeException outOfRange) {
-      boolean movesToNearest = usesInitialGroupOffsets && !outOfRange.hasForeignEpoch();
-      CompletionStage<Long> resetOffset =
-          movesToNearest
-              ? nearestValidOffset(reader, from.offset())
-              : offsetByResetPolicy(reader, outOfRange);
-      return resetOffset.thenCompose(
-          next ->
-              notifyListener(
-                  new ConsumerEvent.OutOfRange(partition, from.offset(), next),
-                  new ReadPosition(next, -1)));
+    return offsetReset == OffsetReset.LATEST ? reader.latest() : reader.earliest();
+  }
+
+  private CompletionStage<ReadPosition> followLogStartOrFail(
+      OffsetOutOfRangeException outOfRange, long logStart) {
+    if (followsLogStart && logStart > outOfRange.offset()) {
+      return commitStart(new ReadPosition(logStart, -1));
     }
-    return CompletableFuture.failedFuture(failure);
+    if (offsetReset == OffsetReset.FAIL) {
+      return CompletableFuture.failedFuture(outOfRange);
+    }
+    return client
+        .describeTopic(partition.topic())
+        .handle(
+            (topic, failure) -> {
+              boolean isRecreated =
+                  failure == null
+                      && partitionId != null
+                      && !partitionId.topicId().equals(topic.topicId());
+              throw isRecreated
+                  ? topicRecreatedException()
+                  : LostPositions.explain(outOfRange, partition, logStart, groupOfPosition);
+            });
   }
 
   /**
@@ -546,12 +709,7 @@ final class PartitionFeed {
       return CompletableFuture.completedFuture(to);
     }
     startPosition = new StartPosition.At(to.offset(), to.lastEpoch());
-    if (!commitsOffsets || consumer == null || partitionId == null) {
-      return CompletableFuture.completedFuture(to);
-    }
-    return consumer
-        .rewind(this::isStopped, new CommittedOffset(partitionId, to.offset(), to.lastEpoch()))
-        .thenApply(done -> to);
+    return commitStart(to);
   }
 
   /**

@@ -1,35 +1,26 @@
 package io.tidemark.client;
 
-import io.tidemark.client.internal.consumer.OffsetGapDetector;
-import java.util.concurrent.atomic.AtomicLong;
+import io.tidemark.client.internal.consumer.SkippedRecords;
 
 /**
  * The position of a record from {@link Transactional#source}. It can be committed only as part of a
  * transaction.
  */
 public final class PartitionOffset {
-  /**
-   * Numbers the emitted records of one partition, so that a transaction can detect a dropped
-   * record. Log offsets cannot show this, because compaction and markers leave gaps in them.
-   */
-  static final class OffsetCounters {
-    final OffsetGapDetector gapDetector = new OffsetGapDetector();
-    private final AtomicLong emittedCount = new AtomicLong();
-    private volatile long committedCount;
-  }
-
   final CommittableOffset committable;
-  final OffsetCounters counters;
+
+  /** Shared by all offsets from the same assignment of the partition. */
+  final SkippedRecords skippedRecords;
 
   /** The position among the records that the partition's feed has emitted, starting at 1. */
   final long sequenceNumber;
 
   private boolean hasOutput;
 
-  PartitionOffset(CommittableOffset committable, OffsetCounters counters) {
+  PartitionOffset(CommittableOffset committable, SkippedRecords skippedRecords) {
     this.committable = committable;
-    this.counters = counters;
-    this.sequenceNumber = counters.emittedCount.incrementAndGet();
+    this.skippedRecords = skippedRecords;
+    this.sequenceNumber = committable.sequenceNumber();
   }
 
   /**
@@ -52,14 +43,14 @@ public final class PartitionOffset {
    * committed.
    */
   boolean followsLastCommitted() {
-    return sequenceNumber == counters.committedCount + 1;
+    return sequenceNumber == committable.gapDetector().lastProcessed() + 1;
   }
 
   /**
    * Records that a transaction has committed the partition's records up to and including this one.
    */
   void markCommitted() {
-    counters.committedCount = sequenceNumber;
+    committable.markProcessed();
   }
 
   /** Returns the partition from which the record was read. */

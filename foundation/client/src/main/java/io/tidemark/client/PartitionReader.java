@@ -299,6 +299,11 @@ public final class PartitionReader {
             });
   }
 
+  /** Fails like {@link #fetch(long, int, int)} if the position is not in the log. */
+  CompletionStage<Done> checkPosition(long offset, int lastEpoch) {
+    return fetch(offset, lastEpoch, PROBE_BYTES, timeout).thenApply(fetched -> Done.getInstance());
+  }
+
   /** Deletes the records before the offset, and returns the log's new start offset. */
   CompletionStage<Long> deleteBefore(long offset) {
     return submit(result -> new ReaderActor.DeleteBefore(offset, timeout, result));

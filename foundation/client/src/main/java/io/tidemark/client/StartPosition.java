@@ -46,8 +46,8 @@ public sealed interface StartPosition {
   record Latest() implements StartPosition {}
 
   /**
-   * Starts where {@link ConsumerSettings#withOffsetReset} says, like a group that has not committed
-   * an offset yet.
+   * Starts at the group's committed offset if the consumer commits offsets and the group has one.
+   * Otherwise, starts where {@link ConsumerSettings#withOffsetReset} says.
    */
   record Uncommitted() implements StartPosition {}
 }

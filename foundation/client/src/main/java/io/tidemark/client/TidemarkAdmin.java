@@ -369,6 +369,22 @@ public final class TidemarkAdmin {
   }
 
   /**
+   * Lets a group continue whose consumers fail because their position is no longer in the log. An
+   * offset whose records were deleted moves to the oldest remaining record, so the group never gets
+   * the records in between. An offset whose records were replaced moves to the first new record.
+   * All other offsets stay as they are.
+   *
+   * <p>The offsets can change only while the group has no members. Consumers that fail and restart
+   * with a backoff need not be stopped, because this call tries for at least ten seconds before it
+   * fails with {@link GroupException}.
+   *
+   * @return the new offset of each partition whose position was lost
+   */
+  public CompletionStage<SortedMap<TopicPartition, Long>> acceptLostPositions(String groupId) {
+    return pool.deliver(groups.acceptLostPositions(groupId));
+  }
+
+  /**
    * Deletes a partition's records below an offset (KIP-107). When the stage completes, the leader's
    * log starts there. The followers do the same soon after. Disk space is freed in whole segments.
    * Fails with {@link OffsetOutOfRangeException} when the offset is above the high watermark, and

@@ -18,6 +18,7 @@ import io.tidemark.client.internal.NodeOwnedClient;
 import io.tidemark.client.internal.consumer.CommitterConfig;
 import io.tidemark.client.internal.consumer.ConsumerConfig;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
+import io.tidemark.client.internal.consumer.SubscribedTopics;
 import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
 import io.tidemark.client.internal.producer.ProducerConfig;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
@@ -73,6 +74,7 @@ public final class TidemarkClient {
   private final int maxBatchBytes;
   private final Duration apiTimeout;
   private final FetchMemoryLimiter fetchMemory;
+  private final SubscribedTopics subscribedTopics = new SubscribedTopics();
   private final RequestRetrier retrier;
   private final ActorSpawner spawner;
   private final ElasticThreadPool pool;
@@ -192,6 +194,10 @@ public final class TidemarkClient {
   /** Returns the memory that all consumers of this client share. */
   FetchMemoryLimiter fetchMemory() {
     return fetchMemory;
+  }
+
+  SubscribedTopics subscribedTopics() {
+    return subscribedTopics;
   }
 
   ClientShutdown shutdownHooks() {

@@ -2,8 +2,10 @@ package io.tidemark.client;
 
 import static java.util.Objects.requireNonNull;
 
+import io.tidemark.client.internal.consumer.SkippedRecords;
 import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.producer.SendQueue;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.group.CommittedOffset;
@@ -45,8 +47,7 @@ public final class Transaction<K, V> {
       Collections.newSetFromMap(new IdentityHashMap<>());
   private final IdentityHashMap<ConsumerHandle, Map<PartitionId, CommittedOffset>> offsets =
       new IdentityHashMap<>();
-  private final Map<PartitionOffset.OffsetCounters, TransactionOffsetRange> offsetRanges =
-      new HashMap<>();
+  private final Map<SkippedRecords, TransactionOffsetRange> offsetRanges = new HashMap<>();
   private final AtomicReference<Throwable> failure = new AtomicReference<>();
   private final AtomicLong acknowledgedCount = new AtomicLong();
   private final CompletableFuture<Void> bodyEnded = new CompletableFuture<>();
@@ -108,7 +109,7 @@ public final class Transaction<K, V> {
   public synchronized void sendOffset(PartitionOffset offset) {
     requireOpen();
     offsetRanges
-        .computeIfAbsent(offset.counters, it -> new TransactionOffsetRange(offset))
+        .computeIfAbsent(offset.skippedRecords, it -> new TransactionOffsetRange(offset))
         .add(offset);
     CommittedOffset next = offset.committable.nextPosition();
     offsets
@@ -214,12 +215,26 @@ public final class Transaction<K, V> {
       buffered = null;
       waiting.forEach(each -> each.records().forEach(record -> sendToTopic(each.topic(), record)));
     }
-    return bodyEnded.thenCompose(
-        done ->
-            CompletableFuture.allOf(
-                topics.stream()
-                    .map(RecordSender.TopicWriter::flush)
-                    .toArray(CompletableFuture[]::new)));
+    return bodyEnded
+        .thenCompose(
+            done ->
+                CompletableFuture.allOf(
+                    topics.stream()
+                        .map(RecordSender.TopicWriter::flush)
+                        .toArray(CompletableFuture[]::new)))
+        .thenCompose(flushed -> prepareOffsetCommits());
+  }
+
+  private CompletionStage<Void> prepareOffsetCommits() {
+    return CompletableFuture.allOf(
+            offsetRanges.values().stream()
+                .map(it -> it.prepareCommit().toCompletableFuture())
+                .toArray(CompletableFuture<?>[]::new))
+        .exceptionally(
+            thrown -> {
+              fail(FailureCauses.unwrap(thrown));
+              return null;
+            });
   }
 
   /**

@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import akka.Done;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -38,6 +40,14 @@ final class TransactionOffsetRange {
     return new IllegalStateException(
         "offset %s does not follow the one sent before it, so a commit would skip or repeat records. Send each message's offset once, in order. To filter a message out, use message.produce(List.of())"
             .formatted(outOfOrder));
+  }
+
+  /**
+   * Returns a stage that completes when the consumer's own commit of an earlier position can no
+   * longer overwrite these offsets.
+   */
+  CompletionStage<Done> prepareCommit() {
+    return last.skippedRecords.yieldToTransaction(last.sequenceNumber);
   }
 
   void markCommitted() {

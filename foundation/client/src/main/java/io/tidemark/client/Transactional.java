@@ -113,7 +113,9 @@ public final class Transactional {
             new DeserializeStage<>(
                 settings,
                 (fetched, record) ->
-                    new Message<>(record, fetched.feed().transactionalOffsetOf(record))));
+                    new Message<>(
+                        record,
+                        fetched.feed().transactionalOffsetOf(record, fetched.materialization()))));
   }
 
   /**

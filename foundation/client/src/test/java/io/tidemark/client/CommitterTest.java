@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -108,6 +109,48 @@ class CommitterTest {
     assertThat(error).contains("has already stopped");
   }
 
+  private static void assertRejectedForGap(CompletionStage<Done> commit) {
+    assertThatThrownBy(() -> get(commit))
+        .hasCauseInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("parallel mapAsync");
+  }
+
+  private List<CommittedOffset> nextCommit() {
+    return consumer.expectMessageClass(ConsumerActor.Commit.class).offsets();
+  }
+
+  @Test
+  void a_commit_before_that_of_an_earlier_record_fails_and_can_be_repeated_after_it() {
+    CommittableOffset slow = consumed(0, 0);
+    CommittableOffset fast = consumed(0, 1);
+
+    assertRejectedForGap(fast.commit());
+    slow.commit();
+    fast.commit();
+
+    assertEquals(List.of(positionAfter(0, 0)), nextCommit());
+    assertEquals(List.of(positionAfter(0, 1)), nextCommit());
+  }
+
+  @Test
+  void a_batch_is_not_committed_before_an_earlier_batch_or_with_a_gap_inside() {
+    var slow = CommittableOffsetBatch.of(List.of(consumed(0, 0), consumed(0, 1)));
+    var fast = CommittableOffsetBatch.of(List.of(consumed(0, 2), consumed(0, 3)));
+    CommittableOffset beforeGap = consumed(0, 4);
+    consumed(0, 5);
+    var incomplete = CommittableOffsetBatch.of(List.of(beforeGap, consumed(0, 6)));
+
+    assertRejectedForGap(fast.commit());
+    slow.commit();
+    fast.commit();
+    assertRejectedForGap(incomplete.commit());
+    incomplete.commitAllowingGaps();
+
+    assertEquals(List.of(positionAfter(0, 1)), nextCommit());
+    assertEquals(List.of(positionAfter(0, 3)), nextCommit());
+    assertEquals(List.of(positionAfter(0, 6)), nextCommit());
+  }
+
   @Test
   void a_batch_commits_the_furthest_offset_of_each_partition() {
     CommittableOffsetBatch.of(
@@ -198,7 +241,7 @@ class CommitterTest {
   @Test
   void committing_an_offset_after_a_higher_offset_logs_a_warning() {
     CommittableOffset slow = consumed(0, 0);
-    consumed(0, 1).commit();
+    consumed(0, 1).commitAllowingGaps();
 
     LoggingTestKit.warn(slow + " is committed after").expect(kit.system(), slow::commit);
   }

@@ -41,7 +41,17 @@ class ConsumerSettingsTest {
   @Test
   void the_reference_configuration_gives_the_expected_defaults() {
     assertEquals(
-        List.of("", "", OffsetReset.EARLIEST, BadRecords.STOP, "", 2, 1_000, 10_000, 5_000, 60_000),
+        List.of(
+            "",
+            "",
+            OffsetReset.EARLIEST_THEN_FAIL,
+            BadRecords.STOP,
+            "",
+            2,
+            1_000,
+            10_000,
+            5_000,
+            60_000),
         all(settings("")));
   }
 
@@ -80,7 +90,7 @@ class ConsumerSettingsTest {
       value = {
         "prefetch = 0                | tidemark.consumer.prefetch is 0; allowed: 1 to 1000",
         "offset-reset = newest       | tidemark.consumer.offset-reset is newest; allowed: one of"
-            + " earliest, latest, fail",
+            + " earliest-then-fail, earliest, latest, fail",
         "bad-records = dead-letter   | tidemark.consumer.dead-letter-topic is empty,"
             + " but bad-records = dead-letter needs a topic",
         "session-timeout = 10 ms     | tidemark.consumer.session-timeout is 10 ms; allowed: 1000 ms"

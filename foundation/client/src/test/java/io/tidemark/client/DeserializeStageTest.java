@@ -7,11 +7,13 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.SinkQueueWithCancel;
 import akka.stream.javadsl.Source;
+import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.serialization.Deserializer;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -37,7 +39,7 @@ class DeserializeStageTest {
         new PartitionFeed.ConsumerContext(
             settings,
             new ConsumerHandle(null, new CompletableFuture<>(), settings, null),
-            new InitialGroupOffsets(settings),
+            new InitialGroupOffsets(settings, List.of()),
             true,
             true));
   }
@@ -57,13 +59,13 @@ class DeserializeStageTest {
       var settings = settings(kit);
       FetchMemoryLimiter memory = new FetchMemoryLimiter(1 << 20);
       PartitionFeed feed = feed(settings);
-      var run = new PartitionFeed.Materialization(memory.openShare());
+      var run = PartitionFeed.Materialization.of(memory.openShare());
       var counted =
           Source.range(1, 500)
               .map(
                   it ->
                       FetchedRecordsTest.fetched(1_000, FetchedRecordsTest.batch(0, 1_000, EPOCH)))
-              .map(it -> new PartitionFeed.Fetched(feed, it, 0, run))
+              .map(it -> new PartitionFeed.Fetched(feed, it, new ReadPosition(1_000, EPOCH), run))
               .via(new DeserializeStage<>(settings, (from, record) -> 1))
               .reduce(Integer::sum);
 
@@ -90,7 +92,10 @@ class DeserializeStageTest {
       SinkQueueWithCancel<Long> emitted =
           Source.single(
                   new PartitionFeed.Fetched(
-                      feed, fetched, 0, new PartitionFeed.Materialization(memory.openShare())))
+                      feed,
+                      fetched,
+                      new ReadPosition(1_000, EPOCH),
+                      PartitionFeed.Materialization.of(memory.openShare())))
               .via(new DeserializeStage<>(settings, (from, record) -> record.offset()))
               .runWith(Sink.queue(), kit.system());
       long last = get(emitted.pull()).orElseThrow();

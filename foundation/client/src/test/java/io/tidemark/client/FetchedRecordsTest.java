@@ -1,9 +1,12 @@
 package io.tidemark.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
+import io.tidemark.client.internal.consumer.StartTimeFilter;
 import io.tidemark.common.Compression;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.record.RecordBatch;
@@ -113,5 +116,51 @@ class FetchedRecordsTest {
     assertEquals(
         't', records.peek(Deserializer.string(), (topic, data) -> (char) data.get()).value());
     assertEquals(UTF_8.encode("tea"), records.next().value());
+  }
+
+  @Test
+  void a_compressed_batch_that_exceeds_the_memory_is_read_in_parts_without_losing_a_record() {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.GZIP, 1 << 20);
+    for (int i = 0; i < 300; i++) {
+      batch.append(
+          /* timestamp= */ i, /* key= */ null, ByteBuffer.allocate(10_000).putInt(0, i), List.of());
+    }
+    FetchedRecords records =
+        fetched(
+            /* highWatermark= */ 301, batch.build(0, 1), marker(/* offset= */ 300, /* epoch= */ 1));
+    FetchMemoryLimiter memory = new FetchMemoryLimiter(1 << 20);
+    records.chargeTo(memory.newOpenedBatch());
+
+    for (int i = 0; i < 300; i++) {
+      var record = records.next();
+      assertEquals(i, record.offset());
+      assertEquals(i, record.timestamp());
+      assertEquals(i, record.value().getInt());
+      assertEquals(i == 299 ? 301 : i + 1, record.nextOffset());
+      assertThat(memory.bufferedBytes()).isBetween(10_000L, 256L << 10);
+    }
+    assertThat(records.hasNext()).isFalse();
+  }
+
+  private static FetchedRecords withTimestamps(long... timestamps) {
+    RecordBatchBuilder batch = new RecordBatchBuilder(Compression.NONE, 1_024);
+    for (long timestamp : timestamps) {
+      batch.append(timestamp, /* key= */ null, /* value= */ null, List.of());
+    }
+    return fetched(timestamps.length, batch.build(0, 1));
+  }
+
+  @Test
+  void a_replay_drops_older_records_only_until_the_first_record_at_its_time() {
+    var filter = new StartTimeFilter(/* startTimeMs= */ 50, /* highWatermark= */ 4);
+
+    assertEquals(List.of(3L, 4L), nextOffsets(withTimestamps(10, 49, 50, 20).startingAt(filter)));
+  }
+
+  @Test
+  void a_replay_keeps_the_records_that_were_written_after_its_start() {
+    var filter = new StartTimeFilter(/* startTimeMs= */ 50, /* highWatermark= */ 2);
+
+    assertEquals(List.of(3L), nextOffsets(withTimestamps(10, 20, 30).startingAt(filter)));
   }
 }

@@ -130,6 +130,38 @@ public final class RecordReader {
     return end;
   }
 
+  /** Returns the size of the buffer that this reader keeps, if its batch was compressed. */
+  public int retainedBytes() {
+    return payload.capacity();
+  }
+
+  /** Returns how many records follow the current one. */
+  public int remainingCount() {
+    return recordCount - recordsRead;
+  }
+
+  /**
+   * Moves past the next records, and returns a reader with a copy of only them. It has at least one
+   * record, and no more than are needed to reach the given size.
+   */
+  public RecordReader copyNext(int bytes) {
+    int start = position;
+    int readBefore = recordsRead;
+    boolean hasMore = next();
+    while (hasMore && position - start < bytes) {
+      hasMore = next();
+    }
+    ByteBuffer copy =
+        ByteBuffer.allocate(position - start).put(0, payload, start, position - start);
+    return new RecordReader(
+        copy.asReadOnlyBuffer(),
+        recordsRead - readBefore,
+        baseOffset,
+        lastOffsetDelta,
+        baseTimestamp,
+        logAppendTime);
+  }
+
   /** Returns whether no record follows. Offsets that compaction has removed may still follow. */
   public boolean isAtLast() {
     return recordsRead == recordCount;

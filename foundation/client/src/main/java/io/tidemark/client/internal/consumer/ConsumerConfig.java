@@ -45,7 +45,8 @@ public record ConsumerConfig(
                 .getOneOf(PATH + "isolation-level", List.of("read_uncommitted", "read_committed"))
                 .toUpperCase(Locale.ROOT));
     String offsetReset =
-        reader.getOneOf(PATH + "offset-reset", List.of("earliest", "latest", "fail"));
+        reader.getOneOf(
+            PATH + "offset-reset", List.of("earliest-then-fail", "earliest", "latest", "fail"));
     String badRecords =
         reader.getOneOf(PATH + "bad-records", List.of("stop", "skip", "dead-letter"));
     String deadLetterTopic = reader.getString(PATH + "dead-letter-topic");

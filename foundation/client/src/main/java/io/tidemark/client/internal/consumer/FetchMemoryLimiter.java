@@ -17,14 +17,32 @@ import java.util.concurrent.atomic.AtomicLong;
  * <p>Once the limit is reached, a partition must emit all its buffered records before it fetches
  * again. A partition with an empty buffer may always fetch, so that one blocked partition cannot
  * starve the others. The limit can therefore be exceeded by one fetch response per partition.
+ *
+ * <p>The batch that a stream is emitting counts with its decompressed size. No stream waits for
+ * that memory, which a stalled stream might never release. If the batch does not fit, the stream
+ * keeps only a part, and decompresses the batch again for the next part.
  */
 public final class FetchMemoryLimiter {
   /** The minimum fetch size, below which a fetch is not worth a request. */
   private static final int MIN_FETCH_BYTES = 64 << 10;
 
+  /** Bounds how often one batch is decompressed. */
+  private static final int MAX_PARTS_PER_BATCH = 32;
+
+  /** A batch that does not fit gets one in this many of the free bytes, so others get some, too. */
+  private static final int PARTS_PER_FREE_MEMORY = 8;
+
   private final long limitBytes;
   private final AtomicLong bufferedBytes = new AtomicLong();
   private final AtomicInteger partitionCount = new AtomicInteger();
+
+  /** The size of the decompressed batches. Changed only under this object's lock. */
+  private volatile long openedBytes;
+
+  /**
+   * A quarter of the limit once any batch was compressed, which fetches leave to opened batches.
+   */
+  private volatile long reservedBytes;
 
   public FetchMemoryLimiter(long limitBytes) {
     this.limitBytes = limitBytes;
@@ -34,8 +52,54 @@ public final class FetchMemoryLimiter {
     return limitBytes;
   }
 
-  long bufferedBytes() {
-    return bufferedBytes.get();
+  /** Returns the size of the fetch responses and the decompressed batches. */
+  public long bufferedBytes() {
+    return bufferedBytes.get() + openedBytes;
+  }
+
+  /** Returns an object that accounts for the batch that one stream is emitting. */
+  public OpenedBatch newOpenedBatch() {
+    return new OpenedBatch();
+  }
+
+  /** Accounts for one stream's decompressed batch. Only that stream may use it. */
+  public final class OpenedBatch {
+    private int chargedBytes;
+
+    /**
+     * Charges a decompressed batch instead of the previous one.
+     *
+     * @return how many of its bytes the stream may keep
+     */
+    public int charge(int batchBytes) {
+      synchronized (FetchMemoryLimiter.this) {
+        release();
+        reservedBytes = limitBytes / 4;
+        // Opened batches leave a quarter of the limit to the fetches that are in flight.
+        long freeBytes =
+            Math.max(reservedBytes - openedBytes, limitBytes - reservedBytes - bufferedBytes());
+        long minBytes = Math.max(MIN_FETCH_BYTES, batchBytes / MAX_PARTS_PER_BATCH);
+        long partBytes = Math.max(minBytes, freeBytes / PARTS_PER_FREE_MEMORY);
+        chargedBytes =
+            batchBytes <= freeBytes / 2 ? batchBytes : (int) Math.min(batchBytes, partBytes);
+        openedBytes += chargedBytes;
+        return chargedBytes;
+      }
+    }
+
+    /** Charges this size instead, because the stream must keep whole records. */
+    public void correct(int keptBytes) {
+      synchronized (FetchMemoryLimiter.this) {
+        openedBytes += keptBytes - chargedBytes;
+        chargedBytes = keptBytes;
+      }
+    }
+
+    public void release() {
+      if (chargedBytes > 0) {
+        correct(0);
+      }
+    }
   }
 
   /** Registers a partition, and returns the object that accounts for its buffered records. */
@@ -81,7 +145,7 @@ public final class FetchMemoryLimiter {
      * memory limit, that is when this partition has emitted all its buffered records.
      */
     public synchronized CompletionStage<Done> whenFetchAllowed() {
-      return bufferedBytes.get() < limitBytes
+      return bufferedBytes.get() + Math.max(openedBytes, reservedBytes) < limitBytes
           ? CompletableFuture.completedFuture(Done.getInstance())
           : emptied;
     }

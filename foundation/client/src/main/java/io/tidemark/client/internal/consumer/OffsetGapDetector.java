@@ -4,10 +4,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Lets a {@link io.tidemark.client.Committer}, the stream stage that commits a consumer's offsets,
- * notice that the stream has dropped or reordered a partition's records, in which case a commit
- * could skip an unprocessed record. Log offsets cannot show this, because compaction and
- * transactions leave gaps in them. This class therefore numbers the emitted records consecutively.
+ * Lets a commit or a transaction notice that the stream has dropped or reordered a partition's
+ * records, in which case the commit could skip an unprocessed record. Log offsets cannot show this,
+ * because compaction and transactions leave gaps in them. This class therefore numbers the emitted
+ * records consecutively.
  */
 public final class OffsetGapDetector {
   private final AtomicLong lastProcessed = new AtomicLong();
@@ -17,6 +17,16 @@ public final class OffsetGapDetector {
   /** Numbers the next emitted record. Only the stream that emits the records may call this. */
   public long nextSequenceNumber() {
     return ++emittedCount;
+  }
+
+  /** Returns the last emitted record's sequence number. Only the emitting stream may call this. */
+  long lastEmitted() {
+    return emittedCount;
+  }
+
+  /** Returns the sequence number up to which the records are processed, or 0 if none is. */
+  public long lastProcessed() {
+    return lastProcessed.get();
   }
 
   /**

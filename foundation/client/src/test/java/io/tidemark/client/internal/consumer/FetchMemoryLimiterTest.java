@@ -102,4 +102,29 @@ class FetchMemoryLimiterTest {
     assertTrue(isDone(next));
     assertEquals(0, memory.bufferedBytes());
   }
+
+  @Test
+  void stalled_streams_with_decompressed_batches_stay_within_the_limit_and_each_gets_a_part() {
+    List<FetchMemoryLimiter.OpenedBatch> streams =
+        IntStream.range(0, 48).mapToObj(i -> memory.newOpenedBatch()).toList();
+
+    List<Integer> keptBytes = streams.stream().map(it -> it.charge(MIB)).toList();
+
+    assertEquals(MIB, keptBytes.getFirst());
+    assertEquals(64 * KIB, keptBytes.getLast());
+    assertTrue(memory.bufferedBytes() <= 10 * MIB, () -> memory.bufferedBytes() + " bytes");
+    streams.forEach(FetchMemoryLimiter.OpenedBatch::release);
+    assertEquals(0, memory.bufferedBytes());
+  }
+
+  @Test
+  void a_decompressed_batch_stays_whole_beside_prefetched_responses_and_stops_further_fetches() {
+    FetchMemoryLimiter.Share share = memory.openShare();
+    share.addResponse(9, 9 * MIB);
+    assertTrue(isDone(share.whenFetchAllowed()));
+
+    assertEquals(MIB, memory.newOpenedBatch().charge(MIB));
+
+    assertFalse(isDone(share.whenFetchAllowed()));
+  }
 }
