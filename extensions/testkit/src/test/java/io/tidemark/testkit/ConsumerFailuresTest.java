@@ -216,16 +216,7 @@ class ConsumerFailuresTest {
   void a_group_whose_offset_was_reset_from_beyond_the_log_end_skips_nothing_after_a_restart(
       int epoch) {
     write("1");
-    // This also waits until the group has a coordinator.
-    commitZero();
-    BrokerApi broker = Node.of(KIT.node(1)).broker();
-    var beyond = new CommittedOffset(broker.image().partitionsOf(name).get(0), 100, epoch);
-    var committed = new CompletableFuture<GroupResponse>();
-    broker.sendToGroupCoordinator(
-        Caller.APPLICATION,
-        GroupRequest.CommitOffsets.ofKafka(name, "", -1, List.of(beyond)),
-        committed::complete);
-    assertEquals(ErrorCode.NONE, await(committed).error());
+    commitBeyondLogEnd(epoch);
     var writingAtJump =
         latest()
             .withListener(
@@ -238,6 +229,33 @@ class ConsumerFailuresTest {
 
     assertEquals(2, firstValue(writingAtJump));
     assertEquals(2, firstValue(latest()));
+  }
+
+  private void commitBeyondLogEnd(int epoch) {
+    // This also waits until the group has a coordinator.
+    commitZero();
+    BrokerApi broker = Node.of(KIT.node(1)).broker();
+    var beyond = new CommittedOffset(broker.image().partitionsOf(name).get(0), 100, epoch);
+    var committed = new CompletableFuture<GroupResponse>();
+    broker.sendToGroupCoordinator(
+        Caller.APPLICATION,
+        GroupRequest.CommitOffsets.ofKafka(name, "", -1, List.of(beyond)),
+        committed::complete);
+    assertEquals(ErrorCode.NONE, await(committed).error());
+  }
+
+  @Test
+  void a_group_whose_read_records_were_truncated_fails_until_that_is_accepted() {
+    write("1");
+    commitBeyondLogEnd(/* epoch= */ 0);
+
+    assertFails(
+        "has replaced the records from offset 1",
+        Consumer.committableSource(numbers(), Subscriptions.topics(name)).run(KIT.system()));
+    await(KIT.client().admin().acceptLostPositions(name));
+    write("2");
+
+    assertEquals(2, firstValue(numbers()));
   }
 
   @Test

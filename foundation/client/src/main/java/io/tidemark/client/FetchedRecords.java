@@ -214,7 +214,8 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
   }
 
   private long nextOffset(RecordReader current) {
-    return current.isAtLast() && countAfterReader == 0 ? offsetAfterBatch : current.offset() + 1;
+    boolean endsBatch = current.isAtLast() && countAfterReader == 0;
+    return endsBatch ? offsetAfterBatch : current.offset() + 1;
   }
 
   /** Consumes the record that {@link #hasNext} has found. */

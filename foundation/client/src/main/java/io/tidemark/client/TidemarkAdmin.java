@@ -371,8 +371,9 @@ public final class TidemarkAdmin {
   /**
    * Lets a group continue whose consumers fail because their position is no longer in the log. An
    * offset whose records were deleted moves to the oldest remaining record, so the group never gets
-   * the records in between. An offset whose records were replaced moves to the first new record.
-   * All other offsets stay as they are.
+   * the records in between. An offset whose records were replaced moves to the first new record. An
+   * offset that fits nowhere in the log, such as one from another cluster, moves to the oldest
+   * record. All other offsets stay as they are.
    *
    * <p>The offsets can change only while the group has no members. Consumers that fail and restart
    * with a backoff need not be stopped, because this call tries for at least ten seconds before it
