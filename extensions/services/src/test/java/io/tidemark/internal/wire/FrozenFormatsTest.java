@@ -58,7 +58,7 @@ class FrozenFormatsTest {
 
   /** One of each kind. */
   private static Stream<Object> samples() {
-    Samples samples = new Samples(kit.createTestProbe().ref());
+    Samples samples = new Samples(kit.createTestProbe().ref()).withoutLaterLists();
     Stream<Class<?>> messages =
         Stream.of(ReplicaMessage.class, BrokerMessage.class)
             .flatMap(type -> Arrays.stream(type.getDeclaredClasses()))

@@ -3,6 +3,7 @@ package io.tidemark.internal.wire;
 import akka.actor.typed.ActorRef;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
+import io.tidemark.internal.version.SinceFeatureLevel;
 import java.lang.reflect.ParameterizedType;
 import java.lang.reflect.RecordComponent;
 import java.lang.reflect.Type;
@@ -36,6 +37,7 @@ final class Samples {
           ProduceRequest.ANY_OFFSET);
 
   private final ActorRef<?> ref;
+  private boolean omitsLaterLists;
 
   Samples(ActorRef<?> ref) {
     this.ref = ref;
@@ -70,6 +72,18 @@ final class Samples {
         .orElse(1);
   }
 
+  /** Leaves the lists empty that a feature level after the first has added to a record. */
+  Samples withoutLaterLists() {
+    omitsLaterLists = true;
+    return this;
+  }
+
+  private boolean isLeftEmpty(RecordComponent component) {
+    return omitsLaterLists
+        && component.getType() == List.class
+        && component.isAnnotationPresent(SinceFeatureLevel.class);
+  }
+
   private Object record(Class<?> type, int kind) {
     RecordComponent[] components = type.getRecordComponents();
     Class<?>[] types = new Class<?>[components.length];
@@ -77,11 +91,13 @@ final class Samples {
     for (int i = 0; i < components.length; i++) {
       types[i] = components[i].getType();
       values[i] =
-          NEVER_SENT.containsKey(components[i].getName())
-              ? NEVER_SENT.get(components[i].getName())
-              : hasKinds(types[i])
-                  ? all(types[i]).skip(kind).findFirst().orElseThrow()
-                  : value(components[i].getGenericType(), i + 1);
+          isLeftEmpty(components[i])
+              ? List.of()
+              : NEVER_SENT.containsKey(components[i].getName())
+                  ? NEVER_SENT.get(components[i].getName())
+                  : hasKinds(types[i])
+                      ? all(types[i]).skip(kind).findFirst().orElseThrow()
+                      : value(components[i].getGenericType(), i + 1);
     }
     try {
       var constructor = type.getDeclaredConstructor(types);
