@@ -1,6 +1,7 @@
 package io.tidemark.testkit;
 
 import static io.tidemark.testkit.NumberedRecords.await;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -11,7 +12,10 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.serialization.Serializer;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -19,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -41,6 +46,7 @@ class RetentionClusterTest {
             dir,
             Map.of(
                 "tidemark.replication.retention-check-interval", "200 ms",
+                "tidemark.replication.flush", "each-commit",
                 "tidemark.storage.segment.max-size", "1 MiB"));
   }
 
@@ -108,6 +114,50 @@ class RetentionClusterTest {
     assertThat(from).isGreaterThanOrEqualTo(14);
     assertEquals(48, await(reader.latest()));
     assertTrue(await(reader.fetch(47)).records().hasRemaining());
+  }
+
+  @Test
+  void expired_and_deleted_values_leave_the_segments_and_write_ahead_files_of_all_replicas() {
+    cluster.createTopic("expiring", 4, Map.of("retention-time", "1 s"));
+    cluster.createTopic("trimmed", 1, Map.of());
+    cluster.createTopic("dropped", 4, Map.of());
+    Producer<String, String> producer =
+        Producer.create(
+            ProducerSettings.create(cluster.client(), Serializer.string(), Serializer.string()));
+    List<CompletableFuture<?>> written = new ArrayList<>();
+    for (int i = 0; i < 100; i++) {
+      for (String topic : List.of("expiring", "trimmed", "dropped")) {
+        String value = topic.equals("trimmed") && i >= 37 ? "<kept>" : "<private>";
+        written.add(
+            producer.send(new ProducerRecord<>(topic, "key-" + i, value)).toCompletableFuture());
+      }
+    }
+    await(CompletableFuture.allOf(written.toArray(CompletableFuture[]::new)));
+
+    await(cluster.client().admin().deleteRecords("trimmed", 0, 37));
+    await(cluster.client().admin().deleteTopic("dropped"));
+
+    for (int id : LocalCluster.IDS) {
+      cluster.awaitAssert(() -> assertThat(contentOfFiles(id).contains("<private>")).isFalse());
+    }
+    PartitionReader reader = await(cluster.client().reader("trimmed", 0));
+    assertThat(ISO_8859_1.decode(await(reader.fetch(37)).records()).toString())
+        .contains("key-37", "<kept>")
+        .doesNotContain("key-36");
+  }
+
+  /** Reads all files of a node, except for the lock, which closing the file would release. */
+  private String contentOfFiles(int id) {
+    StringBuilder content = new StringBuilder();
+    try (Stream<Path> files = Files.walk(cluster.directoryOf(id))) {
+      for (Path file :
+          files.filter(it -> Files.isRegularFile(it) && !it.endsWith("lock")).toList()) {
+        content.append(Files.readString(file, ISO_8859_1));
+      }
+    } catch (IOException | UncheckedIOException e) {
+      throw new AssertionError("a file was deleted during the search", e);
+    }
+    return content.toString();
   }
 
   @Test

@@ -23,6 +23,7 @@ import io.tidemark.internal.storage.directory.DiskSpaceMonitor;
 import io.tidemark.internal.storage.directory.StorageDirectory;
 import io.tidemark.internal.storage.files.LogFolderNames;
 import io.tidemark.internal.storage.log.BackgroundDeleter;
+import io.tidemark.internal.storage.log.SegmentEraser;
 import io.tidemark.internal.storage.log.SegmentLog;
 import io.tidemark.internal.storage.log.SegmentLogRegistry;
 import io.tidemark.internal.storage.log.UnflushedLogs;
@@ -36,13 +37,16 @@ import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
 import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
@@ -108,6 +112,9 @@ public final class LocalStorage implements Extension {
   private final StorageScrubber scrubber;
   private final DirectoryChanges changes = new DirectoryChanges();
   private volatile DamageListener damageListener = (id, damage) -> {};
+
+  /** The last scheduled deletion of the write-ahead files. Only the eraser's thread uses it. */
+  private @Nullable Future<?> writeAheadErasure;
 
   private LocalStorage(
       StorageSettings settings,
@@ -335,16 +342,21 @@ public final class LocalStorage implements Extension {
   }
 
   /**
-   * Discards the cached state of a log that was deleted or quarantined. Also stops using the active
-   * write-ahead files, whose records must not be replayed into a new log with the same ID.
+   * Discards the cached state of a log that was deleted or quarantined. Also deletes the
+   * write-ahead files, whose records must neither stay on the disk nor be replayed into a new log
+   * with the same ID.
    */
   private void forgetLog(String persistenceId) {
     latestStates.forget(persistenceId);
+    eraseWriteAheadFiles();
+  }
+
+  private void eraseWriteAheadFiles() {
     for (JournalWriterPool pool : writerPools.values()) {
       pool.writers()
           .forEach(
               writer ->
-                  writer.execute(Executors.callable(writer.groupCommit()::retireWriteAheadFile)));
+                  writer.execute(Executors.callable(writer.groupCommit()::eraseWriteAheadFiles)));
     }
   }
 
@@ -388,6 +400,48 @@ public final class LocalStorage implements Extension {
    */
   public CompletionStage<Void> deleteEntriesTo(SegmentLog log, long toSequenceNr) {
     return deleter.deleteEntriesTo(log, toSequenceNr);
+  }
+
+  /**
+   * Erases a replica's deleted records below an offset from all files, in the background. The
+   * result completes when the log's segments no longer contain them.
+   *
+   * @param writeAheadDelay how much longer copies may stay in the write-ahead files. Deleting those
+   *     files flushes all logs, so the erasures of this period share one deletion
+   */
+  public CompletionStage<Void> eraseDeletedRecords(
+      String persistenceId, long belowOffset, Duration writeAheadDelay) {
+    return CompletableFuture.runAsync(
+        () -> {
+          scheduleWriteAheadErasure(writeAheadDelay);
+          try {
+            changes.run(() -> eraseFromSegments(persistenceId, belowOffset));
+          } catch (IOException e) {
+            throw new UncheckedIOException(e);
+          }
+        },
+        threads.eraser());
+  }
+
+  private void eraseFromSegments(String persistenceId, long belowOffset) throws IOException {
+    SegmentLog log = logs.logIfInUse(persistenceId);
+    if (log == null) {
+      return;
+    }
+    if (repairer.isRepairing(persistenceId)) {
+      throw new IOException("the log is being repaired");
+    }
+    SegmentEraser.erase(
+        log, () -> latestStates.stateOf(persistenceId), belowOffset, diskSpace::freeBytes);
+  }
+
+  private void scheduleWriteAheadErasure(Duration delay) {
+    if (writeAheadErasure == null || writeAheadErasure.isDone()) {
+      writeAheadErasure =
+          threads
+              .eraser()
+              .schedule(this::eraseWriteAheadFiles, delay.toMillis(), TimeUnit.MILLISECONDS);
+    }
   }
 
   public SnapshotFiles snapshots() {

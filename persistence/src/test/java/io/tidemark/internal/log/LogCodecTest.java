@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.internal.format.DatedRange;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.HighWatermarkCheckpointed;
@@ -19,6 +20,7 @@ import io.tidemark.internal.log.LogEvent.VoteRecorded;
 import io.tidemark.internal.log.LogEvent.VotersRecorded;
 import io.tidemark.internal.log.LogFixtures.InMemoryLog;
 import io.tidemark.internal.log.actor.LogSerializer;
+import io.tidemark.internal.log.index.RetentionTimeline;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import io.tidemark.internal.record.encoding.NewerFormatException;
 import java.nio.ByteBuffer;
@@ -160,10 +162,11 @@ class LogCodecTest {
   void fields_of_a_later_release_are_skipped(LogEvent event, String bytes) {
     ByteBuffer today = encoded(event);
     int fields = today.getInt(2);
-    ByteBuffer later = ByteBuffer.allocate(today.limit() + 3);
+    ByteBuffer later = ByteBuffer.allocate(today.limit() + 7);
 
-    later.put(today.slice(0, 6 + fields)).put(new byte[] {7, 7, 7});
-    later.put(today.position(6 + fields)).putInt(2, fields + 3);
+    // The zeros stand for an empty optional field, which a later release would have to write.
+    later.put(today.slice(0, 6 + fields)).put(new byte[] {0, 0, 0, 0, 7, 7, 7});
+    later.put(today.position(6 + fields)).putInt(2, fields + 7);
 
     assertEquals(event, LogEventCodec.decode(later.flip()));
   }
@@ -212,8 +215,54 @@ class LogCodecTest {
   }
 
   @Test
-  void the_binary_format_of_the_state_is_stable() {
+  void the_retention_timeline_follows_all_fields_that_the_first_release_reads() {
     LogState state = written().state();
+    String without = hex(encoded(state.with(RetentionTimeline.EMPTY)));
+
+    // The version and the length of the fields take the first ten digits.
+    assertEquals(
+        without.substring(10)
+            // No hourly high watermarks, and an empty compaction history.
+            + "00".repeat(4 + 36 + 57 + 8)
+            + "7fffffffffffffff"
+            + "00".repeat(8)
+            // One undated range, and no recent one.
+            + "00000001"
+            + "0000000000000007"
+            + "7fffffffffffffff"
+            + "0000018bcfe56800"
+            + "00",
+        hex(encoded(state)).substring(10));
+  }
+
+  @Test
+  void the_records_of_a_snapshot_without_a_timeline_do_not_expire_until_they_are_dated() {
+    LogState state = written().state().with(RetentionTimeline.EMPTY);
+
+    LogState decoded = LogStateCodec.decode(encoded(state));
+
+    assertEquals(0, decoded.startAfterRetention(-1, Long.MAX_VALUE, /* maxOffset= */ 7));
+    assertEquals(7, decoded.timeline().dated(5).endOfRecordsBefore(Long.MAX_VALUE));
+  }
+
+  @Test
+  void the_original_times_of_copied_batches_survive_a_round_trip() {
+    var batches = new BatchesAppended(records(2).at(5).inEpoch(3), 4).content();
+    var event =
+        new BatchesAppended(batches, 4, 6, List.of(new DatedRange(6, 1, 2), DatedRange.at(7, 3)));
+
+    assertEquals(event, LogEventCodec.decode(encoded(event)));
+  }
+
+  private static ByteBuffer encoded(LogState state) {
+    ByteBuffer bytes = ByteBuffer.allocate(LogStateCodec.sizeOf(state));
+    LogStateCodec.encode(state, bytes);
+    return bytes.flip();
+  }
+
+  @Test
+  void the_binary_format_of_the_state_is_stable() {
+    LogState state = written().state().with(RetentionTimeline.EMPTY);
     ByteBuffer bytes = ByteBuffer.allocate(LogStateCodec.sizeOf(state));
 
     LogStateCodec.encode(state, bytes);

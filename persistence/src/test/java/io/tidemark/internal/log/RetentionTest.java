@@ -36,7 +36,7 @@ class RetentionTest {
   }
 
   private void append(long timestamp, int bytes) {
-    append(timestamp, bytes, BatchesAppended.UNKNOWN);
+    append(timestamp, bytes, /* appendedAt= */ timestamp);
   }
 
   private void append(long timestamp, int bytes, long appendedAt) {
@@ -87,13 +87,14 @@ class RetentionTest {
   }
 
   @Test
-  void time_retention_deletes_expired_records_in_whole_index_intervals() {
-    appendWithTimestamps(10, 20, 30, 40, 50, 60);
+  void time_retention_deletes_expired_records_inside_an_index_interval() {
+    appendWithTimestamps(1_000, 2_000, 3_000, 4_000, 5_000, 6_000);
 
-    assertEquals(0, logStartRetainingSince(20, /* highWatermark= */ 6));
-    assertEquals(2, logStartRetainingSince(21, /* highWatermark= */ 6));
-    assertEquals(4, logStartRetainingSince(41, /* highWatermark= */ 6));
-    assertEquals(6, logStartRetainingSince(61, /* highWatermark= */ 6));
+    assertEquals(0, logStartRetainingSince(1_000, /* highWatermark= */ 6));
+    assertEquals(1, logStartRetainingSince(2_000, /* highWatermark= */ 6));
+    assertEquals(2, logStartRetainingSince(2_001, /* highWatermark= */ 6));
+    assertEquals(5, logStartRetainingSince(5_001, /* highWatermark= */ 6));
+    assertEquals(6, logStartRetainingSince(6_001, /* highWatermark= */ 6));
   }
 
   @Test
@@ -106,9 +107,9 @@ class RetentionTest {
 
   @Test
   void one_recent_record_among_old_ones_retains_all_later_records() {
-    appendWithTimestamps(10, 20, 99, 10, 20, 30);
+    appendWithTimestamps(1_000, 2_000, 9_900, 1_000, 2_000, 3_000);
 
-    assertEquals(2, logStartRetainingSince(50, /* highWatermark= */ 6));
+    assertEquals(2, logStartRetainingSince(5_000, /* highWatermark= */ 6));
   }
 
   @Test
@@ -120,18 +121,18 @@ class RetentionTest {
 
   @Test
   void size_and_time_retention_stay_correct_after_the_log_start_advances_and_the_log_recovers() {
-    appendWithTimestamps(10, 20, 30, 40, 50, 60);
+    appendWithTimestamps(1_000, 2_000, 3_000, 4_000, 5_000, 6_000);
     log.add(new LogStartAdvanced(2));
     log.restart();
 
-    assertEquals(4, logStartRetainingSince(41, /* highWatermark= */ 6));
+    assertEquals(4, logStartRetainingSince(4_001, /* highWatermark= */ 6));
     assertEquals(4, logStartRetainingBytes(2L * BATCH_BYTES, /* highWatermark= */ 6));
     assertEquals(2, logStartRetainingBytes(5L * BATCH_BYTES, /* highWatermark= */ 6));
   }
 
   @Test
   void records_of_a_truncated_index_interval_affect_neither_size_nor_time_retention() {
-    appendWithTimestamps(10, 20, 30, 99);
+    appendWithTimestamps(10, 20, 30, 999);
     log.add(new LogTruncated(2));
     appendWithTimestamps(40, 50);
 
@@ -189,28 +190,58 @@ class RetentionTest {
   }
 
   @Test
-  void a_record_with_a_future_timestamp_expires_by_its_append_time() {
-    append(/* timestamp= */ 1_000_000, BATCH_BYTES, /* appendedAt= */ 10);
-    append(/* timestamp= */ 20, BATCH_BYTES, /* appendedAt= */ 20);
-    append(/* timestamp= */ 30, BATCH_BYTES, /* appendedAt= */ 30);
-    append(/* timestamp= */ 40, BATCH_BYTES, /* appendedAt= */ 40);
+  void a_record_with_a_future_timestamp_ages_from_it_and_does_not_delay_earlier_records() {
+    append(/* timestamp= */ 10, /* bytes= */ 10, /* appendedAt= */ 10);
+    append(/* timestamp= */ 1_000_000, /* bytes= */ 10, /* appendedAt= */ 11);
+    append(/* timestamp= */ 12, /* bytes= */ 10, /* appendedAt= */ 12);
 
-    assertEquals(0, logStartRetainingSince(20, /* highWatermark= */ 4));
-    assertEquals(2, logStartRetainingSince(21, /* highWatermark= */ 4));
-    assertEquals(
-        new BatchReader.OffsetAndTimestamp(0, 1_000_000),
-        find(/* timestamp= */ 41, /* limit= */ 4));
+    assertEquals(1, logStartRetainingSince(11, /* highWatermark= */ 3));
+    assertEquals(1, logStartRetainingSince(1_000_000, /* highWatermark= */ 3));
+    assertEquals(3, logStartRetainingSince(1_000_001, /* highWatermark= */ 3));
   }
 
   @Test
-  void late_records_with_old_timestamps_do_not_expire_newer_records() {
-    append(/* timestamp= */ 100, BATCH_BYTES, /* appendedAt= */ 100);
-    append(/* timestamp= */ 101, BATCH_BYTES, /* appendedAt= */ 101);
-    append(/* timestamp= */ 1, BATCH_BYTES, /* appendedAt= */ 102);
-    append(/* timestamp= */ 2, BATCH_BYTES, /* appendedAt= */ 103);
+  void deleting_a_record_with_a_future_timestamp_lets_the_records_behind_it_expire() {
+    append(/* timestamp= */ 1_000_000, /* bytes= */ 10, /* appendedAt= */ 11);
+    append(/* timestamp= */ 12, /* bytes= */ 10, /* appendedAt= */ 12);
 
-    assertEquals(0, logStartRetainingSince(100, /* highWatermark= */ 4));
-    assertEquals(4, logStartRetainingSince(102, /* highWatermark= */ 4));
+    log.add(new LogStartAdvanced(1));
+
+    assertEquals(2, logStartRetainingSince(13, /* highWatermark= */ 2));
+  }
+
+  @Test
+  void a_timestamp_in_microseconds_expires_by_its_append_time_but_is_found_by_a_search() {
+    long nowMs = 1_800_000_000_000L;
+    append(/* timestamp= */ nowMs * 1_000, /* bytes= */ 10, /* appendedAt= */ nowMs);
+
+    assertEquals(0, logStartRetainingSince(nowMs, /* highWatermark= */ 1));
+    assertEquals(1, logStartRetainingSince(nowMs + 1, /* highWatermark= */ 1));
+    assertEquals(
+        new BatchReader.OffsetAndTimestamp(0, nowMs * 1_000), find(nowMs + 1, /* limit= */ 1));
+  }
+
+  @Test
+  void a_record_with_an_old_timestamp_ages_from_its_append_but_is_found_by_its_timestamp() {
+    append(/* timestamp= */ 1, /* bytes= */ 10, /* appendedAt= */ 5_000);
+    log.restart();
+
+    assertEquals(0, logStartRetainingSince(5_000, /* highWatermark= */ 1));
+    assertEquals(1, logStartRetainingSince(5_001, /* highWatermark= */ 1));
+    assertEquals(
+        new BatchReader.OffsetAndTimestamp(0, 1), find(/* timestamp= */ 1, /* limit= */ 1));
+    assertNull(find(/* timestamp= */ 2, /* limit= */ 1));
+  }
+
+  @Test
+  void a_record_with_an_unknown_append_time_ages_from_the_next_append() {
+    append(/* timestamp= */ 1, /* bytes= */ 10, BatchesAppended.UNKNOWN);
+    assertEquals(0, logStartRetainingSince(Long.MAX_VALUE, /* highWatermark= */ 1));
+
+    append(/* timestamp= */ 9_000, /* bytes= */ 10, /* appendedAt= */ 5_000);
+
+    assertEquals(0, logStartRetainingSince(5_000, /* highWatermark= */ 2));
+    assertEquals(1, logStartRetainingSince(5_001, /* highWatermark= */ 2));
   }
 
   @Test

@@ -385,6 +385,10 @@ public final class PartitionLeaderRole implements ReplicaRole.Active {
   public void handlePersisted(LogEvent event, ReplicaStep step) {
     if (event instanceof LeaderEpochStarted started && started.epoch() == leader.epoch()) {
       leader.markEpochStarted();
+      if (isr.view().topic().hasRetention()) {
+        // Each change of the leader would otherwise postpone retention by another interval.
+        step.add(new ReplicaEffect.CheckRetention());
+      }
     }
     slowDiskDetector.handlePersisted(event);
     slowDiskReported = false;

@@ -200,7 +200,7 @@ public final class ReplicaCore {
    */
   private void handleLogRecovered(LogState log, ReplicaStep step) {
     writer = new LogWriter(log);
-    maintenance.handleLogRecovered(writer);
+    maintenance.handleLogRecovered(writer, step);
     highWatermark = log.highWatermark();
     nextCheckpointNanos = step.now() + CHECKPOINT_INTERVAL_NANOS;
     if (view != null && role != Idle.ENDED) {

@@ -24,9 +24,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The work that a replica does on its log besides replicating it: retention, compaction, uploads
- * for backups, and reading the records of one entity or state machine. {@link ReplicaCore} passes
- * these inputs here, so that it deals only with roles and replication itself.
+ * The work that a replica does on its log besides replicating it: retention, erasure, compaction,
+ * uploads for backups, and reading the records of one entity or state machine. {@link ReplicaCore}
+ * passes these inputs here, so that it deals only with roles and replication itself.
  *
  * <p>Compaction continues across the replica's roles, whereas only a leader uploads. This class
  * connects the two, because a backup needs the records as they were written: it tells compaction
@@ -45,6 +45,9 @@ final class ReplicaMaintenance {
   /** Compacts the log in every role; null until the log is recovered. */
   private @Nullable ReplicaCompactor compactor;
 
+  /** Erases deleted records in every role; null until the log is recovered, and after the stop. */
+  private @Nullable ErasureSchedule erasure;
+
   /**
    * The partition's latest metadata; null until it first arrives, and once the replica has stopped.
    */
@@ -62,7 +65,8 @@ final class ReplicaMaintenance {
     this.uploadsFactory = uploadsFactory;
   }
 
-  void handleLogRecovered(LogWriter writer) {
+  void handleLogRecovered(LogWriter writer, ReplicaStep step) {
+    erasure = new ErasureSchedule(writer, settings.retentionCheckMs(), step.now());
     compactor = new ReplicaCompactor(writer, throttle.compaction(), settings.retentionCheckMs());
   }
 
@@ -79,6 +83,11 @@ final class ReplicaMaintenance {
       case ReplicaInput.CheckRetention check -> {
         if (role instanceof PartitionLeaderRole leaderRole) {
           leaderRole.checkRetention(check, step);
+        }
+      }
+      case ReplicaInput.ErasureCompleted result -> {
+        if (erasure != null) {
+          erasure.handleResult(result.failure(), step);
         }
       }
       case ReplicaInput.CheckCompaction check -> {
@@ -107,10 +116,13 @@ final class ReplicaMaintenance {
   }
 
   /**
-   * Continues compaction and, on a leader, starts the upload that is due. Call this after every
-   * input, because any input may have changed the log or the high watermark.
+   * Continues erasure and compaction and, on a leader, starts the upload that is due. Call this
+   * after every input, because any input may have changed the log or the high watermark.
    */
   void advance(ReplicaRole role, long highWatermark, ReplicaStep step) {
+    if (erasure != null) {
+      erasure.advance(step);
+    }
     if (compactor == null || view == null) {
       return;
     }
@@ -137,21 +149,27 @@ final class ReplicaMaintenance {
 
   /** Continues a compaction pass after this event has become durable in the log. */
   void handlePersisted(LogEvent event, LogState before, ReplicaStep step) {
+    if (erasure != null) {
+      erasure.handlePersisted(before);
+    }
     compactor().handlePersisted(event, before, step);
   }
 
-  /** Returns when compaction next needs {@link #advance}, or {@code NEVER}. */
+  /** Returns when erasure or compaction next needs {@link #advance}, or {@code NEVER}. */
   long nextDeadline() {
-    return mayCompact() ? compactor().nextDeadline() : NEVER;
+    return Math.min(
+        erasure == null ? NEVER : erasure.nextDeadline(),
+        mayCompact() ? compactor().nextDeadline() : NEVER);
   }
 
   CompactionStatus compactionStatus() {
     return compactor == null ? CompactionStatus.NONE : compactor.status();
   }
 
-  /** Ends compaction for good, and fails the requests that are waiting for a pass. */
+  /** Ends erasure and compaction for good, and fails the requests that are waiting for a pass. */
   void stop(ReplicaStep step) {
     view = null;
+    erasure = null;
     if (compactor != null) {
       compactor.dropPass();
       compactor.failRequests(ErrorCode.NOT_LEADER_OR_FOLLOWER, "the replica has stopped", step);

@@ -112,7 +112,8 @@ public final class LogWriter {
   /** Returns whether an event of log compaction is queued or being written. */
   public boolean hasPendingCompactionEvent() {
     return inFlight instanceof LogEvent.CompactionEvent
-        || queue.stream().anyMatch(LogEvent.CompactionEvent.class::isInstance);
+        || (!queue.isEmpty()
+            && queue.stream().anyMatch(LogEvent.CompactionEvent.class::isInstance));
   }
 
   /** Writes the event after all earlier ones. */

@@ -40,7 +40,8 @@ public final class HeldJournal extends AsyncWriteJournal {
           new LogTailCache.Budget(new MemoryBudget(10 << 20)),
           diskFull,
           () -> Long.MAX_VALUE,
-          (persistenceId, offset) -> {});
+          (persistenceId, offset) -> {},
+          (persistenceId, offset) -> CompletableFuture.completedFuture(null));
     }
 
     synchronized void pauseWrites() {

@@ -413,10 +413,26 @@ class LogCompactorTest {
     long appended = log.liveBytes() - log.compaction().bytes();
 
     assertEquals(0, log.startAfterRetention(log.liveBytes(), TIME - 1, 21));
-    assertEquals(15, log.startAfterRetention(-1, TIME + 141, 21));
     assertEquals(19, log.startAfterRetention(appended + 1, Long.MIN_VALUE, 21));
     assertEquals(20, log.startAfterRetention(appended, Long.MIN_VALUE, 21));
     assertEquals(21, log.startAfterRetention(-1, TIME + DAY, 21));
+  }
+
+  @Test
+  void compaction_neither_resets_the_age_of_records_nor_merges_it_with_that_of_younger_ones() {
+    long firstAppendMs = partition.scenario.wallClockMs();
+    for (String record : List.of("a=1", "b=1", "b=2", "c=1")) {
+      partition.write(builder(Compression.NONE, TIME - DAY, record).build(0, -1));
+      partition.scenario.advanceMs(10_000);
+    }
+
+    partition.compact(1);
+
+    LogState log = partition.log(1);
+    assertEquals(3, partition.records(1).size());
+    assertEquals(0, log.startAfterRetention(-1, firstAppendMs, 4));
+    assertEquals(1, log.startAfterRetention(-1, firstAppendMs + 9_000, 4));
+    assertEquals(3, log.startAfterRetention(-1, firstAppendMs + 29_000, 4));
   }
 
   /** Checks scenario c13 of docs/internals/protocol.md. */

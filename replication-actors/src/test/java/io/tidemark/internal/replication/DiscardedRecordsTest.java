@@ -8,6 +8,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.QuorumLogState;
 import io.tidemark.internal.log.index.LeaderEpochs;
 import io.tidemark.internal.log.index.LogLayout;
+import io.tidemark.internal.log.index.RetentionTimeline;
 import io.tidemark.internal.log.producer.ProducerStates;
 import org.junit.jupiter.api.Test;
 
@@ -23,7 +24,8 @@ class DiscardedRecordsTest {
           ProducerStates.EMPTY,
           QuorumLogState.NONE,
           LogLayout.EMPTY,
-          CompactionState.NONE);
+          CompactionState.NONE,
+          RetentionTimeline.EMPTY);
 
   private static String describe(LogEvent event) {
     return DiscardedRecords.causedBy(event, LOG)

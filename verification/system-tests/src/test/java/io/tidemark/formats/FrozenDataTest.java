@@ -42,6 +42,7 @@ class FrozenDataTest {
       include required(classpath("tidemark-failover.conf"))
       akka.management.http { hostname = "127.0.0.1", port = 0, route-providers-read-only = off }
       tidemark.replication.flush = each-commit
+      tidemark.replication.retention-check-interval = 200 ms
       tidemark.groups.offsets-retention = 36500 d
       """;
 
@@ -66,6 +67,7 @@ class FrozenDataTest {
       for (int id : List.of(1, 2)) {
         assertThat(Diary.appendLocal(cluster.node(id), "local", "h")).isEqualTo("abcdefgh");
       }
+      new SampleLogs(cluster, kafkaPorts.getFirst()).checkRetention(directories);
     }
 
     assertThat(DIRECTORY.versionsIn(directories)).as(ROLLBACK).containsOnly(version);

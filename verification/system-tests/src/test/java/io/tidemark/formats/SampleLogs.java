@@ -3,9 +3,11 @@ package io.tidemark.formats;
 import static io.tidemark.common.IsolationLevel.READ_COMMITTED;
 import static io.tidemark.common.IsolationLevel.READ_UNCOMMITTED;
 import static io.tidemark.formats.SampleApplication.result;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.tuple;
+import static org.awaitility.Awaitility.await;
 
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.ConsumerRecord;
@@ -24,7 +26,13 @@ import io.tidemark.processes.Polling;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ExecutionException;
@@ -72,6 +80,58 @@ final class SampleLogs {
     try (Admin kafka = Admin.create(Map.of("bootstrap.servers", kafkaAddress))) {
       checkKafkaTransactionsAndGroups(kafka);
       checkKafkaSettings(kafka);
+    }
+  }
+
+  /**
+   * Checks that the sample's records age from their append, which was years after their timestamps,
+   * and that they expire and leave the files although a young record shares their span.
+   */
+  void checkRetention(Path directories) {
+    Producer<String, String> producer = Producer.create(producing);
+    long youngOffset =
+        result(producer.send(new ProducerRecord<>("orders", 0, null, "young"))).offset();
+    long sinceTimestampsMs = System.currentTimeMillis() - FIRST_TIMESTAMP;
+    String value = CODECS.getFirst().repeat(100);
+    assertThat(filesWith(directories, value)).isNotEmpty();
+
+    setRetentionTime(sinceTimestampsMs - Duration.ofDays(1).toMillis());
+    // Five retention checks run in this second.
+    await()
+        .during(Duration.ofSeconds(1))
+        .atMost(Duration.ofMinutes(1))
+        .until(() -> records("orders", 0).size() == youngOffset + 1);
+    setRetentionTime(Duration.ofMinutes(10).toMillis());
+
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .ignoreExceptions()
+        .untilAsserted(
+            () -> {
+              assertThat(records("orders", 0))
+                  .extracting(it -> text(it.value()))
+                  .containsExactly("young");
+              assertThat(filesWith(directories, value)).isEmpty();
+            });
+  }
+
+  private void setRetentionTime(long retentionMs) {
+    result(
+        admin.alterTopicConfigs(
+            "orders", Map.of("retention-time", retentionMs + " ms"), List.of()));
+  }
+
+  private static List<Path> filesWith(Path folder, String text) {
+    try {
+      List<Path> found = new ArrayList<>();
+      for (Path file : FrozenSample.filesBelow(folder)) {
+        if (file.toString().contains(".seg") && Files.readString(file, ISO_8859_1).contains(text)) {
+          found.add(file);
+        }
+      }
+      return found;
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
   }
 

@@ -15,6 +15,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,6 +37,12 @@ final class LogEventReplay {
 
   /** The state after the events replayed so far, or null before the first event. */
   private @Nullable LogState state;
+
+  /** Reports that the snapshot's sizes or index differ from those of its events; null if not. */
+  private @Nullable DamageReport sizeDifference;
+
+  /** Whether records were deleted. Erasing them shrinks their events, but changes no snapshot. */
+  private boolean mayHaveErasedRecords;
 
   /** Whether an event was invalid. Later events are then decoded, but no longer applied. */
   private boolean hasFailed;
@@ -119,13 +126,32 @@ final class LogEventReplay {
     if (sequenceNr > state.sequenceNr()) {
       state = state.apply(event);
     }
+    mayHaveErasedRecords |= state.startOffset() > 0;
     if (newestSnapshot != null
-        && sequenceNr == newestSnapshot.sequenceNr()
-        && !state.equals(snapshotState)) {
-      damages.add(
+        && snapshotState != null
+        && sequenceNr == newestSnapshot.sequenceNr()) {
+      DamageReport difference =
           snapshotDamage(
-              newestSnapshot, "the snapshot differs from the state that its events produce"));
+              newestSnapshot, "the snapshot differs from the state that its events produce");
+      if (!hasSameRecords(state, snapshotState)) {
+        damages.add(difference);
+      } else if (!state.with(snapshotState.timeline()).equals(snapshotState)) {
+        // The timeline does not count, because a snapshot may have none, or a rebuilt one.
+        sizeDifference = difference;
+      }
     }
+  }
+
+  /** Compares the parts of two states that do not depend on the size of the batches. */
+  private static boolean hasSameRecords(LogState one, LogState other) {
+    return one.sequenceNr() == other.sequenceNr()
+        && one.startOffset() == other.startOffset()
+        && one.endOffset() == other.endOffset()
+        && one.highWatermark() == other.highWatermark()
+        && one.epochs().equals(other.epochs())
+        && one.producers().equals(other.producers())
+        && one.quorum().equals(other.quorum())
+        && one.compaction().range().equals(other.compaction().range());
   }
 
   /**
@@ -137,7 +163,10 @@ final class LogEventReplay {
   }
 
   List<DamageReport> damages() {
-    return damages;
+    if (sizeDifference == null || mayHaveErasedRecords) {
+      return damages;
+    }
+    return Stream.concat(damages.stream(), Stream.of(sizeDifference)).toList();
   }
 
   /**

@@ -16,7 +16,9 @@ import io.tidemark.internal.log.LogEvent.LeaderEpochStarted;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.log.LogEvent.LogTruncated;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.ParsedBatches;
+import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -139,6 +141,25 @@ class StorageInspectionTest {
     }
 
     assertThat(onlyDamage().what()).contains("no snapshot covers them");
+  }
+
+  @Test
+  void a_snapshot_from_before_the_erasure_of_deleted_records_is_not_reported_as_damage()
+      throws IOException {
+    BatchesAppended original = appended(/* epoch= */ 0, /* baseOffset= */ 0, /* count= */ 4);
+    RecordBatch erased = BatchRewriter.eraseRecordsBelow(original.content().list().getFirst(), 3);
+    EventWriter.write(
+        directory,
+        ID,
+        (state, event) -> state.apply(event instanceof BatchesAppended ? original : event),
+        RetentionCriteria.snapshotEvery(2, 1),
+        List.of(
+            new LeaderEpochStarted(0, 0),
+            new BatchesAppended(erased.buffer(), 0),
+            new LogStartAdvanced(3)));
+
+    assertThat(files("snapshots")).isNotEmpty();
+    assertEquals(List.of(), inspect().damages());
   }
 
   /** Cleans the offsets 0 to 7 into these batches. */

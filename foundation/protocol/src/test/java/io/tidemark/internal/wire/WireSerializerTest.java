@@ -12,6 +12,7 @@ import akka.actor.typed.javadsl.Adapter;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
+import io.tidemark.internal.format.DatedRange;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
@@ -145,6 +146,12 @@ class WireSerializerTest {
                 ID, /* leaderEpoch= */ 1, /* offset= */ 2, /* maxWaitMs= */ 3, /* maxBytes= */ 4),
             probe.ref().narrow()),
         new ReplicaMessage.Reply(3, response),
+        new ReplicaMessage.Reply(3, response.withOriginalTimes(List.of(new DatedRange(9, 10, 11)))),
+        new ReplicaMessage.Reply(
+            3,
+            response
+                .with(new FetchResponse.Archived(12, 13))
+                .withOriginalTimes(List.of(new DatedRange(9, 10, 11)))),
         new ReplicaMessage.Reply(4, FetchResponse.failed(ErrorCode.KAFKA_STORAGE_ERROR, 1, 2)),
         new ReplicaMessage.Ask(
             5,
@@ -233,10 +240,11 @@ class WireSerializerTest {
     boolean endsInRecords = MANIFESTS_WITH_TRAILING_PAYLOAD.contains(serializer.manifest(message));
     int end = today.limit() - (endsInRecords ? tail + Integer.BYTES : 0);
     int begin = fieldsIn(today, end);
-    ByteBuffer later = ByteBuffer.allocate(today.limit() + 2);
+    ByteBuffer later = ByteBuffer.allocate(today.limit() + Long.BYTES);
 
-    later.put(today.slice(0, end)).putShort((short) 7).put(today.slice(end, today.limit() - end));
-    later.putInt(begin, end - begin - Integer.BYTES + 2);
+    // The leading zeros stand for empty optional fields, which a later release would have to write.
+    later.put(today.slice(0, end)).putLong(7).put(today.slice(end, today.limit() - end));
+    later.putInt(begin, end - begin - Integer.BYTES + Long.BYTES);
 
     assertEquals(message, serializer.fromBinary(later.array(), serializer.manifest(message)));
   }

@@ -6,8 +6,8 @@ package io.tidemark.internal.log.index;
  *
  * <p>The log is divided into <em>spans</em>, runs of consecutive batches of typically 1 to 64 MiB.
  * For each span, the {@link OffsetIndex} has the first offset, the first event, the size and the
- * newest timestamp. Reads use that to find where to start, and retention deletes whole spans, much
- * as Kafka deletes segments.
+ * newest timestamp. Reads use that to find where to start, and retention by size deletes whole
+ * spans, much as Kafka deletes segments.
  *
  * @param endPosition total size of all batches that were ever appended and not truncated from the
  *     end. After a truncation, it may still count some truncated batches of the last span
@@ -174,28 +174,32 @@ public record LogLayout(
     return span + 1 == index.size();
   }
 
+  /** Returns the newest timestamp of the records in the span with this index. */
+  public long maxTimestampOf(int span) {
+    return (isLastSpan(span) ? maxTimestamp : index.point(span).maxTimestamp()).timestamp();
+  }
+
+  /** Returns the newest timestamp in any span, or {@link Long#MIN_VALUE} if there are none. */
+  public long newestTimestamp() {
+    return index.isEmpty()
+        ? Long.MIN_VALUE
+        : Math.max(index.last().maxTimestampSoFar(), maxTimestamp.timestamp());
+  }
+
   /**
-   * Returns how many of the oldest spans retention can delete, because they exceed either the size
-   * limit or the age limit.
-   *
-   * @param retentionBytes the size of the newest batches to keep, or −1 for no size limit
-   * @param oldestTimestamp a span expires when all of its records are older than this time, in ms
-   *     since the epoch
+   * Returns how many of the oldest spans retention can delete, because the later spans already have
+   * the size to keep.
    */
-  public int expiredSpans(long retentionBytes, long oldestTimestamp) {
-    int expired = 0;
-    while (expired < index.size()) {
-      boolean isLast = isLastSpan(expired);
-      long spanEndPosition = isLast ? endPosition : index.point(expired + 1).position();
-      boolean exceedsSizeLimit =
-          retentionBytes >= 0 && endPosition - spanEndPosition >= retentionBytes;
-      MaxTimestamp newestTimestamp = isLast ? maxTimestamp : index.point(expired).maxTimestamp();
-      if (!exceedsSizeLimit && newestTimestamp.retentionTimestamp() >= oldestTimestamp) {
+  public int spansBeyond(long retentionBytes) {
+    int spans = 0;
+    while (spans < index.size()) {
+      long spanEndPosition = isLastSpan(spans) ? endPosition : index.point(spans + 1).position();
+      if (endPosition - spanEndPosition < retentionBytes) {
         break;
       }
-      expired++;
+      spans++;
     }
-    return expired;
+    return spans;
   }
 
   /**

@@ -4,14 +4,12 @@ import io.tidemark.internal.record.RecordBatch;
 import java.util.List;
 
 /**
- * The newest timestamp in a range of a log's records, in milliseconds since the epoch. It has two
- * variants, because searches must use the producers' timestamps, while retention must not trust a
- * producer's clock.
+ * The newest timestamp in a range of a log's records, in milliseconds since the epoch.
  *
  * @param timestamp the latest timestamp from a producer; searches by time use it
- * @param retentionTimestamp the time from which retention counts the age of the last record. It is
- *     the record's timestamp, but not later than its append. So a timestamp in the future does not
- *     delay retention
+ * @param retentionTimestamp the latest timestamp if none counts as later than its append. Snapshots
+ *     store it for a rollback to release 0.1.0, which deletes by it instead of by the {@link
+ *     RetentionTimeline}
  */
 public record MaxTimestamp(long timestamp, long retentionTimestamp) {
   static final MaxTimestamp NONE = new MaxTimestamp(Long.MIN_VALUE, Long.MIN_VALUE);
@@ -27,7 +25,7 @@ public record MaxTimestamp(long timestamp, long retentionTimestamp) {
 
   /**
    * Returns both variants for one batch, from its producer's timestamp and the time of its append.
-   * A negative time means unknown. If both times are unknown, the records never expire.
+   * A negative time means unknown.
    */
   private static MaxTimestamp of(long timestamp, long appendedAtMs) {
     long producerTimeMs = timestamp < 0 ? Long.MAX_VALUE : timestamp;

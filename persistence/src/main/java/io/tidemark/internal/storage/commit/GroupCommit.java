@@ -372,12 +372,12 @@ public final class GroupCommit {
   }
 
   /**
-   * Stops using the active write-ahead file, if there is one, and deletes it once its logs are
-   * flushed. Call this after a log has been deleted or reset.
+   * Deletes the write-ahead files, if there are any, once their logs are flushed. Call this after a
+   * log or some of its records have been deleted.
    */
-  public void retireWriteAheadFile() {
+  public void eraseWriteAheadFiles() {
     if (writeAheadLog != null) {
-      writeAheadLog.retireActiveFile();
+      writeAheadLog.eraseAllFiles();
     }
   }
 

@@ -3,7 +3,6 @@ package io.tidemark.internal.storage.log;
 import io.tidemark.internal.storage.files.DiskOperation;
 import io.tidemark.internal.storage.files.WindowsFiles;
 import io.tidemark.internal.storage.segment.RepairedSegment;
-import io.tidemark.internal.storage.segment.Segment;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
@@ -132,9 +131,14 @@ final class LogFiles {
    * memory.
    */
   void replaceSegment(RepairedSegment repaired) throws IOException {
-    Segment segment = repaired.moveIntoPlace(context.files());
-    if (segments != null) {
-      segments.replace(segment, repaired.lastSequenceNr());
+    SegmentChain chain = segments;
+    if (chain == null) {
+      repaired.moveIntoPlace(context.files());
+      return;
+    }
+    // A reader that misses the old file waits for this lock, instead of reporting damage.
+    synchronized (chain.byFirstSequenceNr()) {
+      chain.replace(repaired.moveIntoPlace(context.files()), repaired.lastSequenceNr());
     }
   }
 

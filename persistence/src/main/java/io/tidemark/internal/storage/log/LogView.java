@@ -11,6 +11,7 @@ import java.nio.ByteBuffer;
 import java.nio.file.NoSuchFileException;
 import java.util.Map;
 import java.util.NavigableMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the stored events (entries) of one persistence ID without taking the locks of its {@link
@@ -54,6 +55,7 @@ public record LogView(
    */
   void read(long fromSequenceNr, boolean smallRead, Reader reader) throws IOException {
     long firstSequenceNr = Math.max(fromSequenceNr, deletedSequenceNr + 1);
+    Progress progress = new Progress(firstSequenceNr);
     Map.Entry<Long, Segment> current = segments.floorEntry(firstSequenceNr);
     if (current == null) {
       current = segments.firstEntry();
@@ -66,26 +68,46 @@ public record LogView(
               : Math.min(acknowledgedSequenceNr, next.getValue().header.previousSequenceNr());
       ByteBuffer buffer = ReadBufferPool.acquire();
       try {
-        if (firstSequenceNr <= lastSequenceNr
+        if (progress.nextSequenceNr <= lastSequenceNr
             && !readSegment(
-                current.getValue(), firstSequenceNr, lastSequenceNr, buffer, smallRead, reader)) {
+                current.getValue(), progress, lastSequenceNr, buffer, smallRead, reader)) {
           return;
         }
       } catch (NoSuchFileException e) {
-        Map.Entry<Long, Segment> stillListed = segments.floorEntry(current.getKey());
+        Map.Entry<Long, Segment> stillListed = awaitSegmentAt(current.getKey());
         if (stillListed != null) {
           if (stillListed.getValue() == current.getValue()) {
             throw DamagedLogException.missingSegment(persistenceId, current.getValue());
           }
-          throw new IOException(
-              "A repair has replaced " + current.getValue().file + "; read again", e);
+          if (!current.getValue().hasEquivalentReplacement()) {
+            // A repair may have moved batches to entries that the reader has already passed.
+            throw new IOException(
+                "A repair has replaced " + current.getValue().file + "; read again", e);
+          }
+          next = stillListed;
         }
-        // The segment was deleted while it was read; the remaining entries are in later
+        // Otherwise the segment was deleted while it was read; the remaining entries are in later
         // segments.
       } finally {
         ReadBufferPool.release(buffer);
       }
       current = next;
+    }
+  }
+
+  /** How far a read has got, so that it can continue in the file that has replaced a segment. */
+  private static final class Progress {
+    private long nextSequenceNr;
+
+    Progress(long nextSequenceNr) {
+      this.nextSequenceNr = nextSequenceNr;
+    }
+  }
+
+  /** Returns the segment with this entry, after waiting for a replacement that is under way. */
+  private Map.@Nullable Entry<Long, Segment> awaitSegmentAt(long sequenceNr) {
+    synchronized (segments) {
+      return segments.floorEntry(sequenceNr);
     }
   }
 
@@ -102,7 +124,8 @@ public record LogView(
               persistenceId, segment.file, 0, firstSequenceNr, "unreadable segment header");
         }
       } catch (NoSuchFileException e) {
-        if (segments.get(firstSequenceNr) == segment) {
+        Map.Entry<Long, Segment> stillListed = awaitSegmentAt(firstSequenceNr);
+        if (stillListed != null && stillListed.getValue() == segment) {
           throw DamagedLogException.missingSegment(persistenceId, segment);
         }
       }
@@ -110,17 +133,18 @@ public record LogView(
   }
 
   /**
-   * Passes one segment's entries between two sequence numbers, both included, to the reader.
+   * Passes one segment's unread entries, up to and including a sequence number, to the reader.
    * Returns false if the reader has stopped the read.
    */
   private boolean readSegment(
       Segment segment,
-      long firstSequenceNr,
+      Progress progress,
       long lastSequenceNr,
       ByteBuffer buffer,
       boolean smallRead,
       Reader reader)
       throws IOException {
+    long firstSequenceNr = progress.nextSequenceNr;
     long startPosition =
         IndexFile.lookUp(
             segment, indexCache, failures, index -> index.positionBefore(firstSequenceNr));
@@ -146,6 +170,7 @@ public record LogView(
           && !reader.onEntry(cursor)) {
         return false;
       }
+      progress.nextSequenceNr = Math.max(firstSequenceNr, previousSequenceNr + 1);
     }
     return true;
   }

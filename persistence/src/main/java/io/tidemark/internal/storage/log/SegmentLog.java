@@ -507,6 +507,29 @@ public final class SegmentLog {
   }
 
   /**
+   * Puts a copy with the same offsets in each entry in the place of a segment.
+   *
+   * @throws IOException if the segment was deleted or repaired while it was being copied
+   */
+  void replaceWithCopy(Segment original, RepairedSegment copy) throws IOException {
+    synchronized (flushLock) {
+      synchronized (this) {
+        if (!hasSegment(original)) {
+          throw new IOException(original.file + " was removed while it was being copied");
+        }
+        original.markEquivalentReplacement();
+        replaceSegment(copy);
+      }
+    }
+  }
+
+  private boolean hasSegment(Segment segment) {
+    return isOpen()
+        && files.requireSegments().byFirstSequenceNr().get(segment.header.firstSequenceNr())
+            == segment;
+  }
+
+  /**
    * Flushes the log and records its end. After that, damage at the end cannot be mistaken for an
    * unfinished write.
    *

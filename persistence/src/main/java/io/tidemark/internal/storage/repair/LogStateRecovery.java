@@ -5,6 +5,7 @@ import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.actor.LogSerializer;
+import io.tidemark.internal.log.index.RetentionTimeline;
 import io.tidemark.internal.storage.log.SegmentLogRegistry;
 import io.tidemark.internal.storage.snapshot.SnapshotFiles;
 import io.tidemark.internal.storage.snapshot.SnapshotFiles.Content;
@@ -53,12 +54,36 @@ public final class LogStateRecovery {
           "the newest snapshot has sequence number " + snapshot.sequenceNr());
     }
     try {
-      return replay(persistenceId, snapshot);
+      return withAllRecordsDated(replay(persistenceId, withTimeline(persistenceId, snapshot)));
     } catch (IllegalStateException e) {
       // A repair restores only batches, and no other kind of lost event. Without the snapshot that
       // the repair saved, later events may therefore not fit the state.
       throw new MissingSnapshotException(persistenceId, e);
     }
+  }
+
+  /** Rebuilds the retention timeline from the log's events, if the snapshot has none. */
+  private LogState withTimeline(String persistenceId, LogState snapshot) {
+    if (!snapshot.timeline().isUndated()) {
+      return snapshot;
+    }
+    try {
+      return snapshot.with(
+          TimelineRebuilder.rebuild(logs, persistenceId, snapshot, System.currentTimeMillis()));
+    } catch (IOException | IllegalArgumentException e) {
+      // Damage among old events must not keep the replica from starting. The scrub reports it.
+      LOG.warn(
+          "Cannot read when the records of [{}] were appended, so retention counts their age from the next append or from now: {}",
+          persistenceId,
+          e.toString());
+      return snapshot;
+    }
+  }
+
+  /** Counts records with an unknown append time as appended now, so that an idle log expires. */
+  private static LogState withAllRecordsDated(LogState state) {
+    RetentionTimeline dated = state.timeline().dated(System.currentTimeMillis());
+    return dated.equals(state.timeline()) ? state : state.with(dated);
   }
 
   /**

@@ -120,6 +120,11 @@ public final class ReplicaLogRepairer {
     return attempts.get(persistenceId);
   }
 
+  /** Returns whether a repair of the log has begun and not ended. */
+  public boolean isRepairing(String persistenceId) {
+    return attempts.containsKey(persistenceId);
+  }
+
   /** Ends the attempt for this log, if there is one. */
   public void abandon(String persistenceId) {
     LogRepairAttempt attempt = attempts.remove(persistenceId);
@@ -155,6 +160,10 @@ public final class ReplicaLogRepairer {
    */
   public byte[] readBatches(String persistenceId, MissingRange range, int maxBytes)
       throws IOException {
+    if (range.fromOffset() < latestStates.apply(persistenceId).startOffset()) {
+      // These records may be erased, and the other replica would serve them as empty records.
+      return new byte[0];
+    }
     Path folder = logs.folder(persistenceId);
     byte[] batches =
         range.isCompacted()

@@ -27,12 +27,20 @@ public final class RepairedSegment implements AutoCloseable {
   private final long lastSequenceNr;
   private final Path file;
   private final FileChannel channel;
+  private final long minCapacity;
   private long nextSequenceNr;
   private long size = SegmentHeader.SIZE;
 
   /** Begins a segment for the entries between two sequence numbers, both included. */
   public RepairedSegment(Path folder, long firstSequenceNr, long lastSequenceNr)
       throws IOException {
+    this(folder, firstSequenceNr, lastSequenceNr, /* minCapacity= */ 0);
+  }
+
+  /** Begins a segment that accepts further appends until it has {@code minCapacity} bytes. */
+  public RepairedSegment(Path folder, long firstSequenceNr, long lastSequenceNr, long minCapacity)
+      throws IOException {
+    this.minCapacity = minCapacity;
     this.draftHeader = SegmentHeader.create(firstSequenceNr, firstSequenceNr - 1, 0);
     this.lastSequenceNr = lastSequenceNr;
     this.nextSequenceNr = firstSequenceNr;
@@ -76,10 +84,13 @@ public final class RepairedSegment implements AutoCloseable {
     nextSequenceNr++;
   }
 
-  /** Returns a header whose capacity is the file's size, so that appends start a new segment. */
+  /** Returns a header that leaves no room for appends, unless a minimum capacity was given. */
   private SegmentHeader header() {
     return new SegmentHeader(
-        draftHeader.firstSequenceNr(), draftHeader.durableSequenceNr(), size, draftHeader.salt());
+        draftHeader.firstSequenceNr(),
+        draftHeader.durableSequenceNr(),
+        Math.max(size, minCapacity),
+        draftHeader.salt());
   }
 
   /** Writes the header and flushes. Call it after the last entry, before {@link #moveIntoPlace}. */

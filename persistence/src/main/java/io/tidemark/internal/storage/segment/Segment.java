@@ -35,6 +35,8 @@ public class Segment implements FileRegion.Source {
 
   public final SparseIndex index;
 
+  private volatile boolean hasEquivalentReplacement;
+
   /** Position of the next entry. */
   private volatile long endPosition = SegmentHeader.SIZE;
 
@@ -157,6 +159,16 @@ public class Segment implements FileRegion.Source {
   /** Makes the next write begin a new segment. */
   public void seal() {
     sealed = true;
+  }
+
+  /** Notes that this segment is being replaced by a copy with the same offsets in each entry. */
+  public void markEquivalentReplacement() {
+    hasEquivalentReplacement = true;
+  }
+
+  /** Returns whether a read that has lost this segment's file may continue in its replacement. */
+  public boolean hasEquivalentReplacement() {
+    return hasEquivalentReplacement;
   }
 
   @Override

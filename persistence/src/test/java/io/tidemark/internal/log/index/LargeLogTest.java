@@ -57,7 +57,8 @@ class LargeLogTest {
         ProducerStates.EMPTY,
         QuorumLogState.NONE,
         layout,
-        CompactionState.NONE);
+        CompactionState.NONE,
+        RetentionTimeline.EMPTY);
   }
 
   @ParameterizedTest
@@ -69,7 +70,7 @@ class LargeLogTest {
     long most = 0;
     for (long i = 0; i < retention / BATCH * 5 / 4; i++) {
       layout = append(layout, i, i);
-      int expired = layout.expiredSpans(retention, Long.MIN_VALUE);
+      int expired = layout.spansBeyond(retention);
       if (expired > 0) {
         layout = layout.truncateFromStart(layout.index().point(expired).offset());
       }

@@ -78,7 +78,7 @@ public final class RepairableReplica {
   }
 
   public void append(List<RecordBatch> batches) throws IOException {
-    write(new LogEvent.BatchesAppended(RecordBatches.join(batches), 0));
+    write(new LogEvent.BatchesAppended(RecordBatches.join(batches), 0).withWriteTime(1_000));
   }
 
   public void write(LogEvent event) throws IOException {

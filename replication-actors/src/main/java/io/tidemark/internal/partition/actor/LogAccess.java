@@ -34,6 +34,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.LongConsumer;
+import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.ObjLongConsumer;
 import java.util.function.Supplier;
@@ -57,6 +58,7 @@ public final class LogAccess {
    * @param freeBytes returns the free disk space that a compaction pass may use
    * @param eraseCheckpoint deletes the state checkpoint of a persistence ID if it is below the
    *     offset up to which the log is compacted; blocks on the disk
+   * @param eraser erases deleted records from a log's files
    */
   public record StorageContext(
       String journal,
@@ -65,7 +67,14 @@ public final class LogAccess {
       LogTailCache.Budget cacheBudget,
       Supplier<@Nullable String> diskFullReason,
       LongSupplier freeBytes,
-      ObjLongConsumer<String> eraseCheckpoint) {}
+      ObjLongConsumer<String> eraseCheckpoint,
+      Eraser eraser) {}
+
+  /** Erases a log's deleted records below an offset from the node's files, on another thread. */
+  @FunctionalInterface
+  public interface Eraser {
+    CompletionStage<Void> erase(String persistenceId, long belowOffset);
+  }
 
   public static final String CLIENT_DISPATCHER = NodeDiskReads.CLIENT_DISPATCHER;
 
@@ -78,6 +87,7 @@ public final class LogAccess {
   private final Supplier<@Nullable String> diskFullReason;
   private final LongSupplier freeBytes;
   private final LongConsumer eraseCheckpoint;
+  private final LongFunction<CompletionStage<Void>> eraseRecords;
   private final ClusterClock clock;
   private ActorRef<PartitionLog.Command> logActor;
 
@@ -108,6 +118,7 @@ public final class LogAccess {
     this.clock = ClusterClock.get(context.getSystem());
     this.freeBytes = storage.freeBytes();
     this.eraseCheckpoint = offset -> storage.eraseCheckpoint().accept(persistenceId, offset);
+    this.eraseRecords = offset -> storage.eraser().erase(persistenceId, offset);
     this.diskExecutor =
         context
             .getSystem()
@@ -160,6 +171,7 @@ public final class LogAccess {
     if (compactedTo > state.compaction().highWatermark()) {
       diskExecutor.execute(() -> eraseCheckpoint.accept(compactedTo));
     }
+    reader.limitErasedBelow(next.startOffset());
     state = next;
   }
 
@@ -171,7 +183,9 @@ public final class LogAccess {
   /** Sends an event to the log's actor, which notifies the owner when the event is durable. */
   public void persist(LogEvent event) {
     inFlight = event;
-    logActor.tell(new PartitionLog.Persist(event));
+    // Retention compares an append's time with the agreed time, so this node's clock must not
+    // count.
+    logActor.tell(new PartitionLog.Persist(event.withWriteTime(clock.now().latestMs())));
   }
 
   /** Stops the log's actor after the write and the snapshot that may be in flight. */
@@ -219,6 +233,16 @@ public final class LogAccess {
   CompletionStage<CompactionStepResult> runCompactionStep(LogCompactor compactor) {
     BatchSource source = sourceOf(compactor.plan().log());
     return runOnDiskThread(() -> compactor.step(source, clock.now().latestMs()));
+  }
+
+  /** Erases the deleted records below the offset from the files, on another thread. */
+  CompletionStage<Void> eraseBelow(long offset) {
+    reader.setErasedBelow(offset);
+    if (cache.read(offset - 1, offset, 1) != null) {
+      // A follower would otherwise fetch the deleted part of the log's first batch from memory.
+      cache.clear();
+    }
+    return eraseRecords.apply(offset);
   }
 
   /** Reads the batches from disk, on another thread than the actor's. */

@@ -23,6 +23,8 @@ import org.jspecify.annotations.Nullable;
 final class LogMaintenance {
   record CheckRetention() implements PartitionReplicaMessage {}
 
+  record ErasureCompleted(@Nullable Throwable failure) implements PartitionReplicaMessage {}
+
   record CheckCompaction() implements PartitionReplicaMessage {}
 
   record CompactionStepCompleted(
@@ -51,14 +53,15 @@ final class LogMaintenance {
 
   /** Starts the work that the effect describes. Its result reaches the actor as a message. */
   void execute(ReplicaEffect.Maintenance effect) {
-    if (effect instanceof ReplicaEffect.CheckRetention) {
-      context.getSelf().tell(new CheckRetention());
-    } else if (effect instanceof ReplicaEffect.CheckCompaction) {
-      context.getSelf().tell(new CheckCompaction());
-    } else if (effect instanceof ReplicaEffect.RunCompactionStep step) {
-      context.pipeToSelf(log.runCompactionStep(step.compactor()), CompactionStepCompleted::new);
-    } else {
-      backups.execute(effect);
+    switch (effect) {
+      case ReplicaEffect.CheckRetention _ -> context.getSelf().tell(new CheckRetention());
+      case ReplicaEffect.EraseDeletedRecords erase ->
+          context.pipeToSelf(
+              log.eraseBelow(erase.belowOffset()), (_, failure) -> new ErasureCompleted(failure));
+      case ReplicaEffect.CheckCompaction _ -> context.getSelf().tell(new CheckCompaction());
+      case ReplicaEffect.RunCompactionStep step ->
+          context.pipeToSelf(log.runCompactionStep(step.compactor()), CompactionStepCompleted::new);
+      case ReplicaEffect.UploadTask _, ReplicaEffect.ReadBackup _ -> backups.execute(effect);
     }
   }
 
@@ -74,12 +77,22 @@ final class LogMaintenance {
 
   /** Reports the failure of a compaction step, if any, and returns the step's result. */
   ReplicaInput completeStep(CompactionStepCompleted step) {
-    String reason = null;
-    if (step.failure() != null) {
-      reason = LogAccess.reasonOf(step.failure());
-      failureListener.accept(step.failure());
+    return new ReplicaInput.CompactionStepCompleted(
+        step.progress(), report(step.failure()), log.diskSpace());
+  }
+
+  /** Reports the failure of an erasure, if any, and returns the erasure's result. */
+  ReplicaInput completeErasure(ErasureCompleted erasure) {
+    return new ReplicaInput.ErasureCompleted(report(erasure.failure()));
+  }
+
+  /** Passes a failure to the listener, and returns its reason. Returns null for no failure. */
+  private @Nullable String report(@Nullable Throwable failure) {
+    if (failure == null) {
+      return null;
     }
-    return new ReplicaInput.CompactionStepCompleted(step.progress(), reason, log.diskSpace());
+    failureListener.accept(failure);
+    return LogAccess.reasonOf(failure);
   }
 
   /** Starts or cancels the periodic retention check. A running timer keeps its schedule. */

@@ -267,6 +267,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
       // Retention, compaction and backups
       case LogMaintenance.CheckRetention _ -> runCore(maintenance.retentionCheck());
+      case LogMaintenance.ErasureCompleted erasure -> runCore(maintenance.completeErasure(erasure));
       case LogMaintenance.CheckCompaction _ -> runCore(maintenance.compactionCheck());
       case LogMaintenance.CompactionStepCompleted step -> runCore(maintenance.completeStep(step));
       case LocalReplicas.LimitCompaction compaction -> runCore(compaction.limit());

@@ -23,6 +23,7 @@ public sealed interface PartitionReplicaMessage extends ReplicaMessage.Local
         LocalReplicas.Request,
         LocalReplicas.LimitCompaction,
         LogMaintenance.CheckRetention,
+        LogMaintenance.ErasureCompleted,
         LogMaintenance.CheckCompaction,
         LogMaintenance.CompactionStepCompleted,
         ReplicaBackups.Completed {}

@@ -1,6 +1,7 @@
 package io.tidemark.internal.partition.leader;
 
 import static io.tidemark.internal.time.Deadlines.NEVER;
+import static java.util.concurrent.TimeUnit.HOURS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.common.ErrorCode;
@@ -37,6 +38,9 @@ public final class LogStartOffsetTracker {
    */
   private static final long CHECK_BYTES = 64L << 20;
 
+  /** The default of {@code message-timestamp-after-max}, which bounds an ordinary delay. */
+  private static final long BLOCKED_WARNING_MS = HOURS.toMillis(1);
+
   /** How long a deletion may wait for the in-sync replicas before its result counts as unknown. */
   private static final long TIMEOUT_NANOS = SECONDS.toNanos(30);
 
@@ -65,6 +69,8 @@ public final class LogStartOffsetTracker {
 
   /** Total appended bytes at the last retention check. */
   private long checkedAtBytes;
+
+  private boolean hasWarnedOfBlock;
 
   public LogStartOffsetTracker(
       LeaderCore leader, InSyncReplicas isr, LogWriter writer, @Nullable Uploads uploads) {
@@ -95,6 +101,26 @@ public final class LogStartOffsetTracker {
     if (uploads != null && check.diskNearlyFull()) {
       advanceLogStart(maxDeleteOffset, step);
     }
+    if (topic.retentionMs() != ReplicaTopicConfig.UNLIMITED && expired < leader.highWatermark()) {
+      warnIfBlocked(expired, minTimestamp, step);
+    }
+  }
+
+  /** Warns once if a record from the future keeps the records behind it long after their time. */
+  private void warnIfBlocked(long firstKeptOffset, long minTimestamp, ReplicaStep step) {
+    boolean isBlocked =
+        minTimestamp > 0
+            && writer
+                .log()
+                .timeline()
+                .truncateFromStart(firstKeptOffset)
+                .hasRecordsBefore(minTimestamp - BLOCKED_WARNING_MS);
+    if (isBlocked && !hasWarnedOfBlock) {
+      String message =
+          "expired records cannot be deleted, because they follow a record near offset %s whose timestamp or append time was in the future; correct the clock that wrote it, and use deleteRecords to delete it sooner";
+      step.add(ReplicaEffect.Report.warning(message.formatted(firstKeptOffset)));
+    }
+    hasWarnedOfBlock = isBlocked;
   }
 
   /** Returns the oldest timestamp that the retention time still keeps. */

@@ -83,6 +83,13 @@ public sealed interface ReplicaInput {
   record CheckRetention(long wallClockMs, boolean diskNearlyFull) implements Maintenance {}
 
   /**
+   * The result of {@code ReplicaEffect.EraseDeletedRecords}.
+   *
+   * @param failure why it failed; otherwise null
+   */
+  record ErasureCompleted(@Nullable String failure) implements Maintenance {}
+
+  /**
    * Time to check whether compaction is due, as requested by {@code ReplicaEffect.CheckCompaction}.
    *
    * @param wallClockMs ms since the epoch, comparable with records' timestamps

@@ -158,7 +158,8 @@ final class LeaderFixture {
     for (int i = 0; i < records; i++) {
       write(
           new LogEvent.BatchesAppended(
-              ScenarioBatches.storedBatch(EPOCH, endOffset(), "m"), leader.highWatermark()));
+                  ScenarioBatches.storedBatch(EPOCH, endOffset(), "m"), leader.highWatermark())
+              .withWriteTime(ScenarioBatches.TIMESTAMP));
     }
   }
 

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.format.DatedRange;
+import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LogStartAdvanced;
 import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.partition.ScenarioDisk;
@@ -17,10 +19,14 @@ import io.tidemark.internal.partition.model.ReplicaTopicConfig;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
 import io.tidemark.internal.protocol.replica.ListOffsetsResponse;
 import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.replication.LogResponses;
+import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaScenario;
 import io.tidemark.internal.replication.ReplicaSettings;
+import io.tidemark.internal.wire.WireSerializer;
 import java.nio.ByteBuffer;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -34,6 +40,7 @@ class LogStartOffsetTrackerTest {
   private static final long WRITTEN_AT = ScenarioDisk.WRITTEN_AT;
 
   private static final int LARGE = 600_000;
+  private static final long DAY = Duration.ofDays(1).toMillis();
 
   private final ReplicaScenario scenario = new ReplicaScenario(A, B, C);
   private final ScenarioReplica a = scenario.replica(A);
@@ -127,7 +134,7 @@ class LogStartOffsetTrackerTest {
     checkRetention(A, WRITTEN_AT + 1_000);
     scenario.runUntilIdle();
     assertEquals(0, a.startOffset());
-    checkRetention(A, WRITTEN_AT + 1_001);
+    checkRetention(A, scenario.wallClockMs() + 1_001);
     scenario.settle();
     write(1);
 
@@ -150,6 +157,80 @@ class LogStartOffsetTrackerTest {
     scenario.settle();
 
     assertEquals(a.endOffset(), a.startOffset());
+  }
+
+  private void withDailyRecords(ScenarioReplica replica, int days) {
+    for (int day = 0; day < days; day++) {
+      RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+      builder.append(/* timestamp= */ 0, null, ByteBuffer.allocate(8), List.of());
+      replica.with(
+          new BatchesAppended(builder.build(day, 0), day + 1)
+              .withWriteTime(WRITTEN_AT - (days - day) * DAY));
+    }
+  }
+
+  @Test
+  void a_replica_that_has_copied_old_records_expires_them_in_time_when_it_leads() {
+    withDailyRecords(a, 400);
+    scenario
+        .withRetention(ReplicaTopicConfig.UNLIMITED, 30 * DAY)
+        .elect(A, /* leaderEpoch= */ 1, A);
+    scenario.settle();
+    assertEquals(400, b.endOffset());
+
+    scenario.elect(B, /* leaderEpoch= */ 2, A, B);
+    scenario.settle();
+    checkRetention(B, WRITTEN_AT);
+    scenario.settle();
+
+    assertThat(b.startOffset()).isBetween(400L - 33, 400L - 30);
+  }
+
+  @Test
+  void the_times_for_a_follower_fit_into_the_header_of_a_response_and_cover_all_records() {
+    for (int offset = 0; offset < 200; offset++) {
+      RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
+      builder.append(/* timestamp= */ 0, null, ByteBuffer.allocate(8), List.of());
+      long ageMs = (long) (1_000 * Math.pow(1.1, 200 - offset));
+      a.with(
+          new BatchesAppended(builder.build(offset, 0), offset).withWriteTime(WRITTEN_AT - ageMs));
+    }
+
+    List<DatedRange> times = LogResponses.originalTimes(a.disk.state(), /* fromOffset= */ 0);
+
+    assertThat(a.disk.state().timeline().size()).isGreaterThan(times.size());
+    assertThat(DatedRange.sizeOf(times)).isLessThan(WireSerializer.OVERHEAD_BYTES - 512);
+    assertEquals(200, times.getLast().endOffset());
+  }
+
+  @Test
+  void a_new_leader_checks_retention_without_waiting_for_the_interval() {
+    List<Integer> checkedBy = new ArrayList<>();
+    scenario.effectInterceptor =
+        (replica, effect) ->
+            effect instanceof ReplicaEffect.CheckRetention && checkedBy.add(replica.id);
+
+    scenario.withRetention(ReplicaTopicConfig.UNLIMITED, DAY).elect(B, /* leaderEpoch= */ 0, A, B);
+    scenario.settle();
+
+    assertEquals(List.of(B), checkedBy);
+  }
+
+  @Test
+  void the_leader_warns_once_if_a_future_timestamp_keeps_expired_records() {
+    scenario.withRetention(ReplicaTopicConfig.UNLIMITED, 1_000).elect(A, /* leaderEpoch= */ 0, A);
+    scenario.settle();
+    RecordBatchBuilder future = new RecordBatchBuilder(Compression.NONE, 64);
+    future.append(WRITTEN_AT + 100 * DAY, null, ByteBuffer.allocate(8), List.of());
+    scenario.produce(A, Acks.ALL, future.build(0, -1));
+    write(1);
+
+    checkRetention(A, WRITTEN_AT + DAY);
+    checkRetention(A, WRITTEN_AT + 2 * DAY);
+    scenario.settle();
+
+    assertEquals(0, a.startOffset());
+    assertThat(a.warnings).singleElement().asString().contains("near offset 0");
   }
 
   @Test

@@ -8,8 +8,10 @@ import io.tidemark.internal.backup.archive.format.ArchivedObject;
 import io.tidemark.internal.backup.archive.format.ObjectName;
 import io.tidemark.internal.backup.archive.format.PartitionFolder;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.format.DatedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
+import io.tidemark.internal.log.index.RetentionTimeline;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.PartitionId;
@@ -192,7 +194,27 @@ public final class BackupLogReader {
           folder.store().urlOf(folder.path() + name),
           Objects.requireNonNullElse(checked.problem(), "it lacks offset " + fromOffset));
     }
-    return appendEventOf(checked.valid());
+    return appendEventOf(checked.valid(), uploadTimes(cover, checked.valid().list()));
+  }
+
+  /**
+   * Returns the times from which the age of restored records counts. A backup does not say when a
+   * record was appended, but that was before its upload.
+   */
+  private static List<DatedRange> uploadTimes(CoveringObjects cover, List<RecordBatch> batches) {
+    List<DatedRange> times = new ArrayList<>();
+    for (RecordBatch batch : batches) {
+      ObjectName object = cover.objectAt(batch.lastOffset());
+      if (object == null || object.uploadedAtMs() <= 0) {
+        break;
+      }
+      long timeMs = RetentionTimeline.ageCountsFrom(batch.maxTimestamp(), object.uploadedAtMs());
+      if (!times.isEmpty() && times.getLast().latestMs() == timeMs) {
+        times.removeLast();
+      }
+      times.add(DatedRange.at(batch.nextOffset(), timeMs));
+    }
+    return times;
   }
 
   /** Sets {@link #COPIED_PRODUCER_BIT} in a batch of a topic that is restored under a new name. */
@@ -281,11 +303,14 @@ public final class BackupLogReader {
                   new TransactionMarker(id, open.producerEpoch(), commit, 0)
                       .toBatch(restore.backup().timeMs()));
             });
-    return appendEventOf(markers.drainNextWrite());
+    return appendEventOf(markers.drainNextWrite(), List.of());
   }
 
-  private static LogEvent appendEventOf(ParsedBatches batches) {
+  private static LogEvent appendEventOf(ParsedBatches batches, List<DatedRange> originalTimes) {
     return new LogEvent.BatchesAppended(
-        batches, batches.list().get(batches.list().size() - 1).nextOffset());
+        batches,
+        batches.list().getLast().nextOffset(),
+        LogEvent.BatchesAppended.UNKNOWN,
+        originalTimes);
   }
 }
