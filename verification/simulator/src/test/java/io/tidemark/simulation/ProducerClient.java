@@ -116,7 +116,7 @@ final class ProducerClient implements SimProducer.Shell {
   private void write(int partition) {
     long token = nextToken++;
     ByteBuffer value = ByteBuffer.allocate(8).putLong(valueOf(token)).flip();
-    core.send(token, partition, sim.now / MS, value, sim.now);
+    core.send(token, partition, sim.retention.timestampOf(token), value, sim.now);
     tick();
   }
 

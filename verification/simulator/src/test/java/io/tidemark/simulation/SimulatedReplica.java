@@ -143,6 +143,15 @@ public final class SimulatedReplica {
             sim.clocks.agreedTime(broker).reachedMs(), node.space.nearlyFull()));
   }
 
+  private void completeErasure(long belowOffset) {
+    if (node.space.nearlyFull()) {
+      handle(new ReplicaInput.ErasureCompleted("the disk is full"));
+    } else {
+      sim.retention.recordErasure(this, belowOffset);
+      handle(new ReplicaInput.ErasureCompleted(/* failure= */ null));
+    }
+  }
+
   public ReplicaCore core() {
     return core;
   }
@@ -168,6 +177,7 @@ public final class SimulatedReplica {
   private void step(ReplicaInput input) {
     long now = node.clock();
     sim.archive.observeInput(this, input);
+    sim.retention.observeInput(this, input);
     List<ReplicaEffect> effects = core.on(input, now);
     sim.compaction.checkStep(this);
     sim.invariants.checkReplicaStep(this);
@@ -176,6 +186,7 @@ public final class SimulatedReplica {
       sim.coverageRecorder.countReplicaEffect(this, input, effect);
       execute(effect);
     }
+    sim.retention.checkStep(this);
     timer.set(core.nextDeadline(now));
   }
 
@@ -213,7 +224,7 @@ public final class SimulatedReplica {
 
   private void execute(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
-      persist(persist.event());
+      persist(persist.event().withWriteTime(sim.clocks.agreedTime(broker).latestMs()));
     } else if (effect instanceof ReplicaEffect.Send send) {
       sendRequest(send);
     } else if (effect instanceof RunArchiveTask use) {
@@ -283,6 +294,8 @@ public final class SimulatedReplica {
       broker.handle(new ReplicaNotice.DiskIsSlow());
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       node.after(1, Kind.LOCAL, "retention", this::applyRetention);
+    } else if (effect instanceof ReplicaEffect.EraseDeletedRecords erase) {
+      node.after(5 * MS, Kind.DISK, "erasure", () -> completeErasure(erase.belowOffset()));
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
       compactor.check();
     } else if (effect instanceof ReplicaEffect.RunCompactionStep compact) {
@@ -330,6 +343,7 @@ public final class SimulatedReplica {
 
   private void persist(LogEvent event) {
     sim.archive.checkLogEvent(this, event);
+    sim.retention.checkLogEvent(this, event);
     if (event instanceof LogEvent.LogStartAdvanced deletion && core.isLeader()) {
       sim.invariants.partition(partition).recordDeletion(this, deletion.startOffset());
     }

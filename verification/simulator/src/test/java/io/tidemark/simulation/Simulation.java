@@ -91,6 +91,7 @@ public final class Simulation {
   final EntityLeaseWorkload leases = new EntityLeaseWorkload(this);
   public final LinkFaults links = new LinkFaults(this);
   final CompactionChecker compaction = new CompactionChecker(this);
+  final RetentionChecker retention = new RetentionChecker(this);
   final ArchiveChecker archive = new ArchiveChecker(this);
   public final BackupChecker backups = new BackupChecker(this);
 
@@ -173,6 +174,7 @@ public final class Simulation {
     }
     add(SimulationFeature.ARCHIVE, archive);
     add(SimulationFeature.BACKUP, backups);
+    workloads.add(retention);
   }
 
   /** Creates a simulation that a test drives itself. Its nodes have not started yet. */

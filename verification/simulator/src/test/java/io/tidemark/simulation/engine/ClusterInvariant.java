@@ -138,6 +138,17 @@ public enum ClusterInvariant {
    */
   COMPACTION_FINISHES,
 
+  // Retention
+
+  /** Retention keeps a record for the retention time after both its timestamp and its append. */
+  RETENTION_DELETES_NOTHING_EARLY,
+
+  /**
+   * A retention check leaves no record at the log's start that is more than a tenth overdue. Once
+   * all faults have ended, every replica erases its deleted records.
+   */
+  RETENTION_DELETES_IN_TIME,
+
   // Backups
 
   /** A backup names the committed end offsets that all partitions had at the same instant. */
