@@ -630,7 +630,16 @@ public final class ReplicaCore {
    * then change after the controller has compared it.
    */
   public Optional<ReplicaLogEnd> logEnd() {
-    if (role != Idle.UNATTACHED || view == null || writer == null) {
+    return role == Idle.UNATTACHED ? describeLog() : Optional.empty();
+  }
+
+  /** Returns the log end of a leader, from which the controller learns whether it has records. */
+  public Optional<ReplicaLogEnd> leaderLogEnd() {
+    return isLeader() ? describeLog() : Optional.empty();
+  }
+
+  private Optional<ReplicaLogEnd> describeLog() {
+    if (view == null || writer == null) {
       return Optional.empty();
     }
     LogState log = writer.log();

@@ -84,19 +84,25 @@ record QuorumNetwork(SimulatedQuorumMember member, SimulatedNode node, Simulatio
                   && !replica.isStopped()
                   && broker.core().offlineReasonOf(request.partition()) == null;
           if (to.node.sim == sim && isRunning) {
-            replica.core().logEnd().ifPresent(this::reportLogEnd);
+            replica.core().logEnd().ifPresent(it -> reportLogEnd(it, /* isForElection= */ true));
+            replica
+                .core()
+                .leaderLogEnd()
+                .ifPresent(it -> reportLogEnd(it, /* isForElection= */ false));
           }
         });
   }
 
-  private void reportLogEnd(ReplicaLogEnd logEnd) {
+  private void reportLogEnd(ReplicaLogEnd logEnd, boolean isForElection) {
     sim.network.send(
         logEnd.brokerId(),
         node.id,
         logEnd,
         () -> {
           if (member.isAlive()) {
-            sim.faults.lostWrites.logEndReceived(node, logEnd);
+            if (isForElection) {
+              sim.faults.lostWrites.logEndReceived(node, logEnd);
+            }
             member.replica.handleControllerInput(new ControllerInput.LogEndReported(logEnd));
           }
         });

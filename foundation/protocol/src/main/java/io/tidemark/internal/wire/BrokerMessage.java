@@ -138,7 +138,7 @@ public sealed interface BrokerMessage {
 
   /**
    * The controller's request for the log end of one of this broker's replicas. There is no response
-   * unless the replica runs and knows that its partition has no leader.
+   * unless the replica runs, and either leads or knows that its partition has no leader.
    */
   @ControlMessage.Name("describe-log-end")
   record DescribeLogEnd(PartitionId partition, ActorRef<ReplicaMessage.LogEndDescribed> replyTo)

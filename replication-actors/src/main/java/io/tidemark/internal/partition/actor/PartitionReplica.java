@@ -398,7 +398,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
    * change.
    */
   private Behavior<ReplicaMessage> onReportLogEnd(ReportLogEnd request) {
-    core.logEnd().map(ReplicaMessage.LogEndDescribed::new).ifPresent(request.replyTo()::tell);
+    core.logEnd()
+        .or(core::leaderLogEnd)
+        .map(ReplicaMessage.LogEndDescribed::new)
+        .ifPresent(request.replyTo()::tell);
     return this;
   }
 

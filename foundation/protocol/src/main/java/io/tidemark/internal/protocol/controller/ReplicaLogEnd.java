@@ -8,7 +8,8 @@ import java.util.List;
  * partition that has no in-sync replica (KIP-966).
  *
  * <p>A replica sends this report only while it knows that the partition has no leader. The report
- * therefore stays true for as long as its broker epoch and partition epoch are current.
+ * therefore stays true for as long as its broker epoch and partition epoch are current. A leader
+ * also sends it, but only so that the controller learns whether a topic has records.
  *
  * @param brokerEpoch the registration under which the replica runs
  * @param partitionEpoch the version of the partition's metadata that the replica knows
