@@ -4,12 +4,13 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.version.FeatureLevel;
 import io.tidemark.internal.version.FeatureLevelTable;
+import io.tidemark.internal.version.RequiredFeatureLevel;
 import java.util.Collection;
 import java.util.List;
 
 /**
- * The feature levels of an imaginary later release, for tests of rolling upgrades. They treat
- * settings that change at run time as if level 2 had introduced them.
+ * The feature levels for tests of rolling upgrades. Besides what really needs level 2, they treat
+ * settings that change at run time as if that level had introduced them.
  */
 public final class TwoFeatureLevels {
   public static final FeatureLevelTable TABLE =
@@ -26,6 +27,6 @@ public final class TwoFeatureLevels {
     boolean isNew =
         value instanceof ControllerRequest.AlterSettings
             || value instanceof MetadataRecord.SettingsChanged;
-    return isNew ? 2 : 1;
+    return isNew ? 2 : RequiredFeatureLevel.of(value);
   }
 }

@@ -11,6 +11,7 @@ import io.tidemark.internal.coordinator.group.record.GroupRecord;
 import io.tidemark.internal.coordinator.group.record.GroupRecordCodec;
 import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
+import io.tidemark.internal.version.RequiredFeatureLevel;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -74,13 +75,15 @@ class FrozenFormatsTest {
   }
 
   @Test
-  void every_record_and_message_type_has_a_sample_in_the_version_1_file() throws IOException {
+  void every_record_and_message_type_of_level_1_has_a_sample_in_the_version_1_file()
+      throws IOException {
     Set<List<String>> frozen =
         Files.readAllLines(FILE).stream()
             .map(line -> recordsIn(line.split(" ", 4)[3]))
             .collect(Collectors.toSet());
 
     samples()
+        .filter(sample -> RequiredFeatureLevel.of(sample) == 1)
         .map(sample -> recordsIn(sample.toString()))
         .forEach(kind -> assertTrue(frozen.contains(kind), () -> kind + " is not in " + FILE));
   }
