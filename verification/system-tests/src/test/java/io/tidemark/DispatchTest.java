@@ -11,6 +11,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ClassFileImporter;
 import io.tidemark.internal.partition.model.ReplicaInput;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.ForwardedRequest;
@@ -72,7 +73,13 @@ class DispatchTest {
               "the others are errors, or answer no request of a broker's lifecycle",
               "AclsListed BackupTaskState BackupsDescribed Failed LevelRaised PartitionAltered"
                   + " PartitionsAltered ProducerIdGiven QuorumDescribed SessionConfirmed TopicConfigs"
-                  + " TopicCreated"),
+                  + " TopicCreated TopicCompared TicketIssued TicketExpired"),
+          new Exemption(
+              "MetadataClient ControllerResponse",
+              "the others answer no creation of a topic, or ChangeCall consumes them",
+              "AclsListed BackupTaskState BackupsDescribed BrokerRegistered Done HeartbeatAnswered"
+                  + " LevelRaised PartitionAltered PartitionsAltered ProducerIdGiven QuorumDescribed"
+                  + " SessionConfirmed TicketExpired TicketIssued TopicConfigs"),
           new Exemption(
               "BrokerActor BrokerEffect",
               "LogFileEffectExecutor does the others",
@@ -119,7 +126,7 @@ class DispatchTest {
           new Exemption(
               "MetadataInvariants ControllerRequest",
               "the others must not expand an ISR, and must wait for their commit",
-              "ActivateBroker AddVoter AlterAcls AlterPartitionReassignment AlterSettings"
+              "TicketedChange ActivateBroker AddVoter AlterAcls AlterPartitionReassignment AlterSettings"
                   + " AlterTopicConfigs BrokerDied"
                   + " ConfirmForeignEpoch ConfirmMetadataOffset ConfirmSession"
                   + " AddClusterMember ClaimRecognition RemoveClusterMembers"
@@ -243,7 +250,7 @@ class DispatchTest {
                   + " RegisterBroker RemoveMachineType RemoveVoter ReportDisk ReportLostLogs ReportReplicas"
                   + " ResignController RevokeLease RunBackupTask StepAside UnpinTopic"
                   + " AddClusterMember ClaimRecognition RemoveClusterMembers"
-                  + " UnregisterBroker"),
+                  + " TicketedChange UnregisterBroker"),
           new Exemption(
               "QuorumMessageFilter QuorumEffect",
               "ControllerReplicaCore does the others",
@@ -318,6 +325,8 @@ class DispatchTest {
             .filter(JavaClass::isInterface)
             .map(JavaClass::reflect)
             .filter(Class::isSealed)
+            // Nothing dispatches on this marker, whose kinds count as those of ControllerRequest.
+            .filter(type -> type != ControllerRequest.Change.class)
             .collect(toSet());
     assertThat(sealed.size()).as(() -> "found only " + sealed).isGreaterThan(20);
 

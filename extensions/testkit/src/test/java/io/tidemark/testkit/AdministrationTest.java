@@ -1,6 +1,8 @@
 package io.tidemark.testkit;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
@@ -8,11 +10,14 @@ import io.tidemark.client.NewTopic;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.ReadException;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkAdmin;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
+import io.tidemark.common.TidemarkException;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
 import java.io.IOException;
@@ -26,6 +31,7 @@ import java.util.UUID;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
@@ -134,6 +140,47 @@ class AdministrationTest {
     assertEquals("unlimited", get(admin.describeTopicConfigs("changed")).get("retention-time"));
     await(() -> !isWritten(new ProducerRecord<>("changed", 0, "key", "x".repeat(2_000))));
     await(() -> isWritten(new ProducerRecord<>("changed", 1, "key", "small")));
+  }
+
+  private static ErrorCode errorOf(CompletionStage<?> stage) {
+    return ((TidemarkException) assertThrows(ExecutionException.class, () -> get(stage)).getCause())
+        .error();
+  }
+
+  @Test
+  void ensure_topic_lengthens_a_retention_but_never_shortens_it() throws Exception {
+    NewTopic topic = NewTopic.of("ensured", 1);
+    UUID id = create(topic.withConfigs(Map.of("retention-time", "7 d")));
+
+    for (String retention : List.of("30 d", "1 d")) {
+      NewTopic declared = topic.withConfigs(Map.of("retention-time", retention));
+      assertEquals(id, get(KIT.client().ensureTopic(declared)));
+      assertEquals("30 d", get(admin.describeTopicConfigs("ensured")).get("retention-time"));
+    }
+  }
+
+  @Test
+  void impossible_replicas_and_a_missing_partition_fail_with_their_own_errors() throws Exception {
+    create(NewTopic.of("single", 1));
+
+    assertEquals(
+        ErrorCode.INVALID_REPLICATION_FACTOR,
+        errorOf(KIT.client().ensureTopic(NewTopic.of("eleven", 1, 11))));
+    for (String topic : List.of("single", "missing")) {
+      assertThatThrownBy(() -> get(admin.deleteRecords(topic, 1, -1)))
+          .hasCauseInstanceOf(ReadException.class)
+          .hasMessageContaining("this partition does not exist");
+    }
+  }
+
+  @Test
+  void a_compacted_topic_grows_only_while_it_is_empty() throws Exception {
+    create(NewTopic.of("keyed", 3).withConfigs(Map.of("cleanup-policy", "compact")));
+    get(admin.createPartitions("keyed", 4, List.of()));
+    write("keyed", "a");
+
+    assertEquals(
+        ErrorCode.INVALID_PARTITIONS, errorOf(admin.createPartitions("keyed", 5, List.of())));
   }
 
   private boolean isWritten(ProducerRecord<String, String> record) throws Exception {

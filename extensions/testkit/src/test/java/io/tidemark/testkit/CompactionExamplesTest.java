@@ -238,10 +238,10 @@ class CompactionExamplesTest {
   @Test
   void a_table_follows_added_partitions_and_a_topic_that_is_created_again() {
     TIDEMARK.createTopic("stock", 1, COMPACT);
-    await(producer.send(new ProducerRecord<>("stock", 0, "cups", "1")));
     try (var table = Table.of(reading, "stock")) {
-      assertEquals(Map.of("cups", "1"), contentOf(table));
+      assertEquals(Map.of(), contentOf(table));
       await(tidemark.admin().createPartitions("stock", 2, List.of()));
+      await(producer.send(new ProducerRecord<>("stock", 0, "cups", "1")));
       await(producer.send(new ProducerRecord<>("stock", 1, "cups", "2")));
       Awaitility.await()
           .atMost(Duration.ofMinutes(1))

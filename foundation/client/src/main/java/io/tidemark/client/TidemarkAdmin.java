@@ -27,6 +27,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBrok
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.QuorumDescribed;
 import io.tidemark.internal.protocol.controller.ControllerResponse.TopicConfigs;
+import io.tidemark.internal.protocol.replica.DeleteRecordsRequest;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.BrokerMessage.AskController;
 import io.tidemark.internal.wire.ReplicaMessage;
@@ -37,6 +38,7 @@ import java.util.Map;
 import java.util.SortedMap;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
@@ -51,8 +53,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Unless a method names another exception, its stage fails with {@link TopicException} if the
  * request is rejected or gets no response within {@code tidemark.client.api-timeout}. After a
- * timeout, a change may or may not have been made. Once a change's stage has completed, this
- * client's descriptions show the change. Other clients may see it a moment later.
+ * timeout, a change may or may not have been made, and the controller may still accept it for one
+ * minute. A change of the metadata that has succeeded never takes effect again. Once a change's
+ * stage has completed, this client's descriptions show the change. Other clients may see it a
+ * moment later.
  */
 public final class TidemarkAdmin {
   private static final Duration VOTER_CHANGE_TIMEOUT = Duration.ofSeconds(35);
@@ -159,6 +163,9 @@ public final class TidemarkAdmin {
    * existing records. If a producer rejects a record because it has not learned of a new partition
    * yet, send the record again.
    *
+   * <p>Fails with {@link ErrorCode#INVALID_PARTITIONS} if the topic is compacted and has records,
+   * because no tombstone would reach a key's old value. Copy such a topic to a new one instead.
+   *
    * @param total the number of partitions after the change
    * @param assignment the broker IDs for each new partition, or an empty list to let the controller
    *     choose
@@ -181,7 +188,8 @@ public final class TidemarkAdmin {
 
   /**
    * Changes a topic's settings while it is in use. Settings that are not mentioned keep their
-   * values.
+   * values. Compaction cannot be enabled for a topic that has records and got more partitions after
+   * its creation.
    *
    * @param set the new values, by setting name
    * @param reset the names of the settings that return to their defaults
@@ -397,11 +405,49 @@ public final class TidemarkAdmin {
    */
   public CompletionStage<Long> deleteRecords(String topic, int partition, long offset) {
     return pool.deliver(
-        readers
-            .openLeaderReader(topic, partition)
+        requirePartition(topic, partition)
+            .thenCompose(exists -> readers.openLeaderReader(topic, partition))
             .thenCompose(
                 leader ->
-                    leader.deleteBefore(offset).whenComplete((start, failure) -> leader.stop())));
+                    resolveEnd(leader, offset)
+                        .thenCompose(leader::deleteBefore)
+                        .whenComplete((start, failure) -> leader.stop())));
+  }
+
+  /** Fails at once for a missing partition, whereas a reader would wait for it to be created. */
+  private CompletionStage<Boolean> requirePartition(String topic, int partition) {
+    return (topic == null
+            ? CompletableFuture.completedFuture(false)
+            : metadata.hasPartition(topic, partition))
+        .handle(
+            (exists, failure) -> {
+              if (FailureCauses.unwrap(failure) instanceof TopicException lookup) {
+                throw new ReadException(
+                    lookup.error(),
+                    topic,
+                    partition,
+                    "its lookup failed with " + lookup.getMessage());
+              } else if (failure != null) {
+                throw new CompletionException(FailureCauses.unwrap(failure));
+              } else if (!exists) {
+                throw new ReadException(
+                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                    topic,
+                    partition,
+                    "this partition does not exist; check the topic's name and the number");
+              }
+              return true;
+            });
+  }
+
+  /**
+   * Replaces "all committed records" with an offset, so that a late copy of the request cannot
+   * delete records that were written after the call.
+   */
+  private static CompletionStage<Long> resolveEnd(PartitionReader leader, long offset) {
+    return offset == DeleteRecordsRequest.HIGH_WATERMARK
+        ? leader.latest()
+        : CompletableFuture.completedFuture(offset);
   }
 
   /**
@@ -464,10 +510,7 @@ public final class TidemarkAdmin {
     return pool.deliver(changeVoters(new RemoveVoter(brokerId), brokerId));
   }
 
-  /**
-   * Sends a request to add or remove a voter. It is never retried, because repeating a change that
-   * has succeeded would report an error.
-   */
+  /** Sends a request to add or remove a voter to one broker, which repeats it for 30 seconds. */
   private CompletionStage<Done> changeVoters(ControllerRequest change, int brokerId) {
 
     CompletionStage<ControllerAnswered> response =
@@ -477,13 +520,11 @@ public final class TidemarkAdmin {
                 failure -> CompletableFuture.failedFuture(toVoterException(failure, brokerId)))
             .thenCompose(
                 cluster ->
-                    nodes.ask(
+                    sendVoterChange(
                         cluster
                             .brokers()
                             .getOrDefault(cluster.controllerId(), nodes.bootstrap().get(0)),
-                        ControllerAnswered.class,
-                        replyTo -> new AskController(0, change, replyTo),
-                        VOTER_CHANGE_TIMEOUT));
+                        change));
     return RequestRetrier.mapNoResponse(
             response,
             noResponse ->
@@ -503,6 +544,20 @@ public final class TidemarkAdmin {
               return CompletableFuture.failedFuture(
                   new VoterException(reply.response().error(), brokerId, reason));
             });
+  }
+
+  private CompletionStage<ControllerAnswered> sendVoterChange(
+      String address, ControllerRequest change) {
+    long startNanos = System.nanoTime();
+    return new ControllerCall(change)
+        .attempt(
+            (request, timeout) ->
+                nodes.ask(
+                    address,
+                    ControllerAnswered.class,
+                    replyTo -> new AskController(0, request, replyTo),
+                    timeout),
+            () -> VOTER_CHANGE_TIMEOUT.minusNanos(System.nanoTime() - startNanos));
   }
 
   /**

@@ -342,10 +342,17 @@ public final class TidemarkClient {
   }
 
   /**
-   * Creates a topic unless it already exists, so every node can call this method during startup. An
-   * existing topic keeps its partitions and settings. If too few brokers have registered for the
-   * replication factor, the request waits for them for up to {@code tidemark.client.api-timeout}.
-   * Fails with {@link TopicException} if the topic cannot be created.
+   * Creates a topic unless it already exists, so every node can call this method during startup. If
+   * too few brokers have registered for the replication factor, the request waits for them for up
+   * to {@code tidemark.client.api-timeout}.
+   *
+   * <p>An existing topic gets the given {@code retention-time} or {@code retention-bytes} if that
+   * keeps records longer, which needs the permission {@code ALTER_CONFIGS}. It keeps everything
+   * else, and each difference is logged as a warning. No retention is ever shortened.
+   *
+   * <p>Fails with {@link TopicException} if the topic cannot be created, if an argument is invalid
+   * even though the topic exists, or if it exists with another {@code cleanup-policy} than the
+   * given one.
    *
    * @return the ID of the new or existing topic
    */

@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmMetadataOffset;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.ProducerIdGiven;
@@ -114,6 +115,10 @@ final class FakeBroker {
         .onMessage(
             AskController.class,
             request -> {
+              if (request.request() instanceof ConfirmMetadataOffset) {
+                confirmChange(request, metadataOffset);
+                return Behaviors.same();
+              }
               if (request.request() instanceof CreatePartitions) {
                 addPartition(request);
                 return Behaviors.same();

@@ -17,6 +17,7 @@ import io.tidemark.internal.partition.model.ReplicaNotice;
 import io.tidemark.internal.partition.model.WaitingReplica;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ChangeCall;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.BrokerDied;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternalTopic;
@@ -81,7 +82,7 @@ public final class BrokerCore {
    * @param voterCount the number of voters in the controller quorum, which is the minimum number of
    *     brokers
    * @param flushTimeMaxMs how long a write or flush may last before the disk counts as hanging
-   * @param uuids generates the random IDs of registrations and topics
+   * @param uuids generates the random IDs of registrations, topics and changes
    */
   public record Setup(
       RegisterBroker registration,
@@ -170,7 +171,7 @@ public final class BrokerCore {
           lifecycle.setLoadedStandbys(standbys.partitions());
       case BrokerInput.ShutdownRequested _ -> beginControlledShutdown(nowNanos, effects);
       case BrokerInput.ForwardRequested received ->
-          forwardToController(received.token(), received.request(), nowNanos, effects);
+          forwardToController(received, nowNanos, effects);
       case BrokerInput.TopicRequested lookup ->
           maybeCreateInternalTopic(lookup.topic(), nowNanos, effects);
       case BrokerInput.PeerDied died ->
@@ -480,7 +481,10 @@ public final class BrokerCore {
    * a controller of an older release would never respond to it.
    */
   private void forwardToController(
-      long token, ControllerRequest request, long nowNanos, List<BrokerEffect> effects) {
+      BrokerInput.ForwardRequested received, long nowNanos, List<BrokerEffect> effects) {
+    long token = received.token();
+    // A ticket shows that the controller can read the request around the change.
+    ControllerRequest request = received.request().content();
     int requiredLevel = levelTable.requiredLevelOf(request);
     FeaturesImage features = image.features();
     boolean isTooNew =
@@ -492,8 +496,12 @@ public final class BrokerCore {
       effects.add(
           new BrokerEffect.Respond(
               token, FeatureLevelChanges.rejectForLowLevel(requestName, requiredLevel, features)));
+    } else if (received.request() instanceof ControllerRequest.Change change
+        && change.needsTicket()) {
+      ChangeCall call = new ChangeCall(uuids.get(), change);
+      forwarder.forwardChange(token, call, received.isSenderWaiting(), nowNanos, effects);
     } else {
-      forwarder.forward(token, request, nowNanos, effects);
+      forwarder.forward(token, received.request(), nowNanos, effects);
     }
   }
 

@@ -10,6 +10,7 @@ import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.UUID;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -45,8 +46,14 @@ public sealed interface BrokerInput {
    * A request to forward to the controller.
    *
    * @param token returned in {@link BrokerEffect.Respond}
+   * @param isSenderWaiting tells whether the sender still waits for the response
    */
-  record ForwardRequested(long token, ControllerRequest request) implements BrokerInput {}
+  record ForwardRequested(long token, ControllerRequest request, BooleanSupplier isSenderWaiting)
+      implements BrokerInput {
+    public ForwardRequested(long token, ControllerRequest request) {
+      this(token, request, () -> true);
+    }
+  }
 
   /**
    * A client needs this topic, which the broker creates if it is a missing internal topic. The

@@ -4,6 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.controller.ChangeCall;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataOffsets;
@@ -11,6 +12,8 @@ import io.tidemark.internal.retry.InFlightRequests;
 import io.tidemark.internal.retry.InFlightRequests.Entry;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards requests, such as a client's topic creation or a leader's ISR change, from a broker to
@@ -21,6 +24,9 @@ import java.util.List;
  * or after most retriable errors. The controller may therefore receive a request that it has
  * already carried out, and this class relies on the controller to make that harmless. After 30
  * seconds, the sender gets the last error, or a timeout if the outcome is unknown.
+ *
+ * <p>A change whose sender knows no tickets, such as a Kafka client or the dashboard, gets its
+ * {@link ChangeCall} here. That call takes a ticket only while the sender is still waiting.
  */
 final class ControllerRequestForwarder {
   /** The token of a request whose response nobody needs. */
@@ -41,7 +47,13 @@ final class ControllerRequestForwarder {
 
   private static final class PendingRequest {
     private final long token;
-    private final ControllerRequest request;
+    private final long deadlineNanos;
+    private ControllerRequest request;
+
+    /** The call that this broker makes on the sender's behalf, or null if it only forwards. */
+    private @Nullable ChangeCall call;
+
+    private BooleanSupplier isSenderWaiting = () -> true;
 
     /**
      * The response to give at the timeout: the last retriable error, or that the outcome is
@@ -49,9 +61,20 @@ final class ControllerRequestForwarder {
      */
     private ControllerResponse timeoutResponse = TIMED_OUT;
 
-    PendingRequest(long token, ControllerRequest request) {
+    PendingRequest(long token, ControllerRequest request, long nowNanos) {
       this.token = token;
       this.request = request;
+      this.deadlineNanos = nowNanos + TIMEOUT_NANOS;
+    }
+
+    /**
+     * Returns whether this is a change without a ticket whose sender has given up. The sender may
+     * have completed it through another broker, which the controller could not tell.
+     */
+    boolean isAbandoned(long nowNanos) {
+      return call != null
+          && !call.hasTicket()
+          && (nowNanos >= deadlineNanos || !isSenderWaiting.getAsBoolean());
     }
   }
 
@@ -75,7 +98,23 @@ final class ControllerRequestForwarder {
       sendProposals(nowNanos, effects);
       return;
     }
-    PendingRequest forwarded = new PendingRequest(token, request);
+    sendIfRoom(new PendingRequest(token, request, nowNanos), nowNanos, effects);
+  }
+
+  /** Makes a call for a sender that knows no tickets, and responds like {@link #forward}. */
+  void forwardChange(
+      long token,
+      ChangeCall call,
+      BooleanSupplier isSenderWaiting,
+      long nowNanos,
+      List<BrokerEffect> effects) {
+    PendingRequest forwarded = new PendingRequest(token, call.request(), nowNanos);
+    forwarded.call = call;
+    forwarded.isSenderWaiting = isSenderWaiting;
+    sendIfRoom(forwarded, nowNanos, effects);
+  }
+
+  private void sendIfRoom(PendingRequest forwarded, long nowNanos, List<BrokerEffect> effects) {
     if (pending.size() >= MAX_PENDING) {
       respond(
           forwarded,
@@ -94,12 +133,13 @@ final class ControllerRequestForwarder {
         .nextBatch()
         .ifPresent(
             batch ->
-                sendFirstAttempt(new PendingRequest(ISR_BATCH_TOKEN, batch), nowNanos, effects));
+                sendFirstAttempt(
+                    new PendingRequest(ISR_BATCH_TOKEN, batch, nowNanos), nowNanos, effects));
   }
 
   private void sendFirstAttempt(
       PendingRequest forwarded, long nowNanos, List<BrokerEffect> effects) {
-    send(pending.add(forwarded, nowNanos + TIMEOUT_NANOS), nowNanos, effects);
+    send(pending.add(forwarded, forwarded.deadlineNanos), nowNanos, effects);
   }
 
   private void send(Entry<PendingRequest> entry, long nowNanos, List<BrokerEffect> effects) {
@@ -107,7 +147,7 @@ final class ControllerRequestForwarder {
         entry
             .state()
             .beginAttempt(nowNanos + (reachable ? ATTEMPT_TIMEOUT_NANOS : RETRY_BACKOFF_NANOS));
-    if (reachable) {
+    if (reachable && !entry.value().isAbandoned(nowNanos)) {
       effects.add(new BrokerEffect.SendToController(id, entry.value().request));
     }
   }
@@ -125,12 +165,12 @@ final class ControllerRequestForwarder {
       return;
     }
     ErrorCode error = response.error();
-    // Two retriable errors are passed on at once. A topic that the controller does not know will
-    // not appear by retrying, and a client must learn of a restore so that it can wait longer.
+    // A client must learn of a restore so that it can wait longer, and of an expired ticket so that
+    // it can get another.
     boolean isFinal =
-        !error.isRetriable()
+        !response.invitesRetry()
             || error == ErrorCode.RESTORING
-            || error == ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+            || response instanceof ControllerResponse.TicketExpired;
     if (!isFinal) {
       entry.state().retryAt(nowNanos + RETRY_BACKOFF_NANOS);
       // NOT_CONTROLLER leaves the outcome unknown, because that node may have carried out an
@@ -138,8 +178,21 @@ final class ControllerRequestForwarder {
       entry.value().timeoutResponse = error == ErrorCode.NOT_CONTROLLER ? TIMED_OUT : response;
       return;
     }
+    PendingRequest forwarded = entry.value();
+    if (forwarded.request instanceof ControllerRequest.ConfirmMetadataOffset
+        && forwarded.isAbandoned(nowNanos)) {
+      // The ticket may be newer than the sender's attempt at another broker, so it stays unused.
+      return;
+    }
     pending.remove(requestId);
-    respond(entry.value(), response, received.metadataOffset(), effects);
+    ChangeCall call = forwarded.call;
+    if (call != null && !call.handleResponse(forwarded.request, response)) {
+      // The next step gets a new request ID, so that late responses to this step are ignored.
+      forwarded.request = call.request();
+      sendFirstAttempt(forwarded, nowNanos, effects);
+      return;
+    }
+    respond(forwarded, response, received.metadataOffset(), effects);
     sendProposals(nowNanos, effects);
   }
 

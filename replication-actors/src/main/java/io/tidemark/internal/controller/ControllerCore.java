@@ -231,6 +231,15 @@ public final class ControllerCore {
     return active != null && active.isPostponing();
   }
 
+  /**
+   * Returns whether this node and all registered nodes can read a change with a ticket. A ticket is
+   * never stored, so it can be used before the feature level is raised, and prevents no rollback.
+   */
+  public boolean canIssueTickets(MetadataImage image) {
+    return build.maxLevel() >= 2
+        && image.features().builds().values().stream().allMatch(it -> it.maxLevel() >= 2);
+  }
+
   /** Returns the maximum number of records in a batch of the metadata log. */
   public int maxBatchRecords() {
     return settings.maxBatchRecords();

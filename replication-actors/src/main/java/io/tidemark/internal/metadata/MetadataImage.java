@@ -66,6 +66,7 @@ import org.pcollections.TreePVector;
  * @param settings the settings that operators have changed at run time, such as client quotas
  * @param hostings which nodes run each state machine type or the entity journal, by topic name;
  *     removed types keep an entry
+ * @param completedChanges the latest changes that clients have requested
  * @param openTransaction the last records before {@code nextOffset} if they belong to a transaction
  *     whose end has not been read; see {@link MetadataBatchCodec}. They have no effect yet
  */
@@ -86,6 +87,7 @@ public record MetadataImage(
     NodesImage nodes,
     RuntimeSettings settings,
     PMap<String, StateMachineHosts> hostings,
+    CompletedChanges completedChanges,
     PVector<MetadataRecord> openTransaction) {
   static final int MAX_DELETED_TOPICS = 10_000;
 
@@ -107,6 +109,7 @@ public record MetadataImage(
           NodesImage.NONE,
           RuntimeSettings.NONE,
           TreePMap.empty(),
+          CompletedChanges.NONE,
           TreePVector.empty());
 
   private static final Comparator<PartitionId> BY_TOPIC_AND_NUMBER =
@@ -130,6 +133,7 @@ public record MetadataImage(
       case ProducerIdsGiven r -> draft.nextProducerId = r.next();
       case MetadataRecord.AclCreated r -> draft.acls = acls.plus(r.acl());
       case MetadataRecord.AclDeleted r -> draft.acls = acls.minus(r.acl());
+      case MetadataRecord.ChangeCompleted r -> draft.completedChanges = completedChanges.with(r);
 
       // The registration and liveness of brokers
       case BrokerSnapshot r -> loadBroker(r, draft);
@@ -228,7 +232,7 @@ public record MetadataImage(
 
   private void configureTopic(MetadataRecord.TopicConfigured r, Draft draft) {
     require(topicsById.containsKey(r.topicId()), "topic id %s does not exist", r.topicId());
-    draft.put(requireTopic(r.topicId()).withConfigs(r.configs()));
+    draft.put(requireTopic(r.topicId()).withConfigs(r.configs()).withGrowth(r.hasGrown()));
   }
 
   private void markTopicRestored(MetadataRecord.TopicRestored r, Draft draft) {
@@ -540,6 +544,7 @@ public record MetadataImage(
     private NodesImage nodes;
     private RuntimeSettings settings;
     private PMap<String, StateMachineHosts> hostings;
+    private CompletedChanges completedChanges;
     private PVector<MetadataRecord> openTransaction = TreePVector.empty();
 
     private Draft(MetadataImage image) {
@@ -558,6 +563,7 @@ public record MetadataImage(
       nodes = image.nodes;
       settings = image.settings;
       hostings = image.hostings;
+      completedChanges = image.completedChanges;
     }
 
     private void put(RegisteredBroker broker) {
@@ -649,6 +655,7 @@ public record MetadataImage(
           nodes,
           settings,
           hostings,
+          completedChanges,
           openTransaction);
     }
   }

@@ -80,6 +80,7 @@ public final class MetadataRecordCodec {
     @JsonSubTypes.Type(value = MetadataRecord.OriginChanged.class, name = "origin-changed"),
     @JsonSubTypes.Type(value = MetadataRecord.TopicRestored.class, name = "topic-restored"),
     @JsonSubTypes.Type(value = MetadataRecord.HostingChanged.class, name = "hosting-changed"),
+    @JsonSubTypes.Type(value = MetadataRecord.ChangeCompleted.class, name = "change-completed"),
   })
   private interface Kinds {}
 

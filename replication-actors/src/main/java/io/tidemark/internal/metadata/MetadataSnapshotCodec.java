@@ -67,6 +67,10 @@ public final class MetadataSnapshotCodec {
       image
           .partitionsOf(topic.name())
           .forEach(id -> records.add(new PartitionChanged(id, image.requirePartition(id))));
+      if (topic.hasGrown()) {
+        records.add(
+            new MetadataRecord.TopicConfigured(topic.id(), topic.configs(), /* hasGrown= */ true));
+      }
     }
     image
         .hostings()
@@ -79,6 +83,7 @@ public final class MetadataSnapshotCodec {
         .forEach((owner, values) -> records.add(new MetadataRecord.SettingsChanged(owner, values)));
     image.acls().all().forEach(acl -> records.add(new MetadataRecord.AclCreated(acl)));
     image.deletedTopics().forEach(id -> records.add(new MetadataRecord.TopicDeleted(id)));
+    records.addAll(image.completedChanges().snapshotRecords());
     records.add(new ProducerIdsGiven(image.nextProducerId()));
     return MetadataBatchCodec.encodeBatch(records, 0);
   }

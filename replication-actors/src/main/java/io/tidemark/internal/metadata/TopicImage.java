@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param defaults the default values from when the topic was created, which apply to all other
  *     settings
  * @param config the effective settings, parsed from {@code configs} and {@code defaults}
+ * @param hasGrown whether the topic got further partitions while it may have had records
  */
 public record TopicImage(
     String name,
@@ -27,7 +28,8 @@ public record TopicImage(
     ReplicaCount replicas,
     Map<String, String> configs,
     Map<String, String> defaults,
-    TopicConfig config) {
+    TopicConfig config,
+    boolean hasGrown) {
   static TopicImage of(MetadataRecord.TopicCreated created) {
     return new TopicImage(
             created.name(),
@@ -36,7 +38,8 @@ public record TopicImage(
             created.replicas(),
             Map.of(),
             created.defaults(),
-            TopicConfig.DEFAULT)
+            TopicConfig.DEFAULT,
+            /* hasGrown= */ false)
         .withConfigs(created.configs());
   }
 
@@ -76,10 +79,15 @@ public record TopicImage(
         replicas,
         explicitConfigs,
         defaults,
-        TopicConfig.parse(withDefaults(explicitConfigs)));
+        TopicConfig.parse(withDefaults(explicitConfigs)),
+        hasGrown);
   }
 
   TopicImage withPartitions(int count) {
-    return new TopicImage(name, id, count, replicas, configs, defaults, config);
+    return new TopicImage(name, id, count, replicas, configs, defaults, config, hasGrown);
+  }
+
+  TopicImage withGrowth(boolean grown) {
+    return new TopicImage(name, id, partitions, replicas, configs, defaults, config, grown);
   }
 }

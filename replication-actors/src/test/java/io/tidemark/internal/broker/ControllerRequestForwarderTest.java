@@ -5,9 +5,13 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.controller.ChangeCall;
+import io.tidemark.internal.protocol.controller.ChangeTicket;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartition;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitions;
+import io.tidemark.internal.protocol.controller.ControllerRequest.TicketedChange;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
 import io.tidemark.internal.protocol.controller.ControllerResponse.PartitionsAltered;
@@ -15,6 +19,8 @@ import io.tidemark.internal.retry.RequestIdGenerator;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -64,6 +70,52 @@ class ControllerRequestForwarderTest {
 
     assertEquals(
         ErrorCode.REQUEST_TIMED_OUT, ((BrokerEffect.Respond) out.get(0)).response().error());
+  }
+
+  private void forwardChange(BooleanSupplier isSenderWaiting) {
+    ChangeCall call = new ChangeCall(new UUID(1, 1), new ControllerRequest.DrainBroker(3));
+    forwarder.forwardChange(7, call, isSenderWaiting, 0, out);
+  }
+
+  private void respondToLastRequest(ControllerResponse response) {
+    long requestId = ((BrokerEffect.SendToController) out.getLast()).requestId();
+    forwarder.handleResponse(new BrokerInput.ControllerResponded(requestId, response), 0, out);
+  }
+
+  private static ControllerResponse ticketOf(int epoch) {
+    return new ControllerResponse.TicketIssued(ErrorCode.NONE, new ChangeTicket(epoch, 0, 0));
+  }
+
+  @Test
+  void a_change_without_a_ticket_gets_one_and_keeps_its_id_when_that_expires() {
+    ControllerResponse done = new ControllerResponse.Done(ErrorCode.NONE);
+    forwardChange(() -> true);
+
+    respondToLastRequest(ticketOf(1));
+    respondToLastRequest(new ControllerResponse.TicketExpired(ErrorCode.REQUEST_TIMED_OUT));
+    respondToLastRequest(ticketOf(2));
+    respondToLastRequest(done);
+
+    var first = (TicketedChange) ((BrokerEffect.SendToController) out.get(1)).request();
+    var second = (TicketedChange) ((BrokerEffect.SendToController) out.get(3)).request();
+    assertEquals(first.changeId(), second.changeId());
+    assertEquals(2, second.ticket().epoch());
+    assertEquals(List.of(new BrokerEffect.Respond(7, done)), out.subList(4, out.size()));
+  }
+
+  @Test
+  void a_change_is_never_sent_if_its_sender_has_given_up_before_the_ticket_arrives() {
+    AtomicBoolean isSenderWaiting = new AtomicBoolean(true);
+    forwardChange(isSenderWaiting::get);
+    isSenderWaiting.set(false);
+
+    respondToLastRequest(ticketOf(1));
+    forwarder.handleControllerChange(true, SECOND, out);
+    forwarder.handleTimePassed(31 * SECOND, out);
+
+    assertEquals(2, out.size());
+    assertEquals(
+        ErrorCode.REQUEST_TIMED_OUT, ((BrokerEffect.Respond) out.get(1)).response().error());
   }
 
   private static AlterPartition proposal(int partition) {

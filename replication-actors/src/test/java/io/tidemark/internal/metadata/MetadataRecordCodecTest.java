@@ -140,6 +140,7 @@ class MetadataRecordCodecTest {
                       /* version= */ 2, /* eventsMs= */ 3, /* idempotencyMs= */ 4),
                   List.of(new StateMachineHosts.Host(5, new UUID(6, 7), DeclaredRetention.NONE)))),
           new MetadataRecord.TopicRestored(ID, true),
+          new MetadataRecord.ChangeCompleted(ID, /* offset= */ 7),
           new NoOperation(),
           new ProducerIdsGiven(1_000));
 

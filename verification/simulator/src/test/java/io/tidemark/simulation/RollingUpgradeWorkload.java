@@ -185,7 +185,8 @@ public final class RollingUpgradeWorkload implements Workload {
   void checkCommittedMetadata(MetadataImage older, MetadataImage newer) {
     int level = newer.features().level().number();
     highestLevel = Math.max(highestLevel, level);
-    if (!newer.settings().equals(older.settings())) {
+    if (!newer.settings().equals(older.settings())
+        || !newer.completedChanges().equals(older.completedChanges())) {
       sim.coverage.count("new-record-written");
       if (level < NEW.maxLevel()) {
         throw new InvariantViolation(

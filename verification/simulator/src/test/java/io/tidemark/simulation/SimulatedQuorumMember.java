@@ -133,8 +133,8 @@ public final class SimulatedQuorumMember implements ControllerPort, QuorumMember
   void handleRequest(ControllerRequest request, Consumer<Object> requester) {
     Consumer<Object> onResponse = requester.andThen(sim.coverageRecorder::countResponse);
     boolean changes =
-        request instanceof ControllerRequest.AddVoter
-            || request instanceof ControllerRequest.RemoveVoter;
+        request.content() instanceof ControllerRequest.AddVoter
+            || request.content() instanceof ControllerRequest.RemoveVoter;
     if (changes && !sim.faults.voters().mayChangeVoters()) {
       onResponse.accept(
           new ControllerResponse.Failed(ErrorCode.REQUEST_TIMED_OUT, "a disk was lost"));

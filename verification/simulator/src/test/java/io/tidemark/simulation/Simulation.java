@@ -164,6 +164,7 @@ public final class Simulation {
     add(SimulationFeature.LEASES, leases);
     add(SimulationFeature.RECORDS, new TopicWorkload(this));
     add(SimulationFeature.RECREATED_TOPIC, new RecreatedTopicWorkload(this));
+    add(SimulationFeature.REPEATED_CHANGES, new RepeatedChangesWorkload(this));
     add(SimulationFeature.TRANSACTIONS, transactions);
     add(SimulationFeature.MACHINES, machines);
     add(SimulationFeature.LISTS, accounts);

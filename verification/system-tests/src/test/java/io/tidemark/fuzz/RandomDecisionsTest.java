@@ -70,6 +70,7 @@ class RandomDecisionsTest {
       Set.of(
           ControllerRequest.ConfirmMetadataOffset.class,
           ControllerRequest.DescribeQuorum.class,
+          ControllerRequest.TicketedChange.class,
           ControllerRequest.AddVoter.class,
           ControllerRequest.RemoveVoter.class,
           ControllerRequest.RunBackupTask.class);

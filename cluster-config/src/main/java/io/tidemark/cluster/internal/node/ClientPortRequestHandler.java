@@ -221,7 +221,7 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
           MetadataOffsets.NONE);
     } else if (controllerRequestPermits.tryAcquire()) {
       broker.sendToControllerWithOffset(
-          caller,
+          caller.waitingAsNativeClient(request),
           request,
           (response, offset) -> {
             controllerRequestPermits.release();

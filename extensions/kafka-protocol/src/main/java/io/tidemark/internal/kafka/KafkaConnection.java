@@ -264,6 +264,7 @@ final class KafkaConnection implements ClientMemoryLimiter.Connection {
    * Releases the receive buffers of a closed connection, including those of unfinished requests.
    */
   void releaseBuffers() {
+    exchanges.forEach(RequestExchange::markConnectionClosed);
     exchanges.forEach(RequestExchange::releaseReceiveBuffer);
     exchanges.clear();
     sendingBytes = 0;

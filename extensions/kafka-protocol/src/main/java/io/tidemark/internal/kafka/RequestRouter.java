@@ -212,7 +212,8 @@ final class RequestRouter {
         new Caller(
             Caller.Kind.CLIENT,
             context.principal().getName(),
-            context.clientAddress.getHostAddress());
+            context.clientAddress.getHostAddress(),
+            exchange::isConnectionOpen);
     if (request instanceof ProduceRequest produce && produce.acks() == 0) {
       // The port retries this write if the leader is overloaded, and later writes must not overtake
       // the retry.

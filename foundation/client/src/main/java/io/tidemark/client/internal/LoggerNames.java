@@ -6,6 +6,7 @@ package io.tidemark.client.internal;
  * without knowing the internal classes.
  */
 public final class LoggerNames {
+  public static final String CLIENT = "io.tidemark.client.TidemarkClient";
   public static final String PRODUCER = "io.tidemark.client.Producer";
   public static final String CONSUMER = "io.tidemark.client.Consumer";
 

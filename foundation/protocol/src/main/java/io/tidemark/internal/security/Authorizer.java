@@ -13,4 +13,9 @@ public interface Authorizer {
   Authorizer ALLOW_ALL = (caller, permission) -> true;
 
   boolean allows(Caller caller, RequiredPermission permission);
+
+  /** Returns false if the access rules in the metadata have no effect on this node. */
+  default boolean enforcesAcls() {
+    return true;
+  }
 }

@@ -152,12 +152,38 @@ public final class RequestGate {
     if (rejectIfIncomplete(request, onResponse)) {
       return;
     }
+    ControllerRequest content = request.content();
+    if (createsIneffectiveDenial(content)) {
+      ControllerResponse rejection =
+          content.errorResponse(
+              ErrorCode.INVALID_REQUEST,
+              "no rule was created, because a rule that denies access has no effect while tidemark.security.authorization is off; enable that setting on all nodes first");
+      reject(content, rejection, onResponse);
+      return;
+    }
     executeIfAuthorized(
         caller,
-        request.requiredPermission(),
-        request,
+        decisivePermissionOf(caller, content),
+        content,
         it -> onResponse.accept(ProducerIdOwnership.bindToCaller(caller, it)),
         handler);
+  }
+
+  private boolean createsIneffectiveDenial(ControllerRequest request) {
+    return !authorizer.enforcesAcls()
+        && request instanceof ControllerRequest.AlterAcls acls
+        && acls.create().stream().anyMatch(it -> it.permission() == Acl.Permission.DENY);
+  }
+
+  private RequiredPermission decisivePermissionOf(Caller caller, ControllerRequest request) {
+    if (request instanceof ControllerRequest.CreateTopic topic && topic.lengthensRetention()) {
+      // A controller of an older release ignores that field, and would create the topic.
+      RequiredPermission creation = RequiredPermission.topic(Operation.CREATE, topic.name());
+      if (!allows(caller, creation)) {
+        return creation;
+      }
+    }
+    return request.requiredPermission();
   }
 
   /**
@@ -312,7 +338,10 @@ public final class RequestGate {
     } else if (AuditLog.isAudited(caller, permission, request)) {
       handler.accept(
           response -> {
-            audit.logResult(caller, permission, request, response.error());
+            // The sender continues with a new ticket, and that request's result is logged.
+            if (!(response instanceof ControllerResponse.TicketExpired)) {
+              audit.logResult(caller, permission, request, response.error());
+            }
             recordAndRespond.accept(response);
           });
     } else {

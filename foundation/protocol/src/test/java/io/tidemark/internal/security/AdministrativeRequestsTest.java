@@ -78,8 +78,9 @@ class AdministrativeRequestsTest {
                 ReplicaRequest.class,
                 TransactionRequest.class)
             .flatMap(AdministrativeRequestsTest::recordsOf)
-            // It only wraps the transaction requests.
+            // These only wrap other requests.
             .filter(type -> type != CoordinatorRequest.class)
+            .filter(type -> type != ControllerRequest.TicketedChange.class)
             .filter(type -> isUnaudited((Request<?>) sample(type)))
             .map(Class::getSimpleName);
 

@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Acks;
+import io.tidemark.common.Acl;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
@@ -13,9 +14,11 @@ import io.tidemark.internal.protocol.LengthPrefixedList;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.Response;
+import io.tidemark.internal.protocol.controller.ChangeTicket;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AddVoter;
 import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.ProducerIdGiven;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.GroupRequest;
@@ -87,6 +90,59 @@ class RequestGateTest {
     assertEquals(2, count.responseCount());
     assertEquals(1, count.errors());
     assertThat(count.times().sumNanos()).isGreaterThan(0);
+  }
+
+  @Test
+  void a_rule_that_denies_access_cannot_be_created_but_deleted_while_authorization_is_off() {
+    RequestGate open =
+        new RequestGate(
+            new Authorizer() {
+              @Override
+              public boolean allows(Caller caller, RequiredPermission permission) {
+                return true;
+              }
+
+              @Override
+              public boolean enforcesAcls() {
+                return false;
+              }
+            },
+            partition -> "");
+    List<Acl> deny = List.of(Acl.deny("User:bob", Operation.ALL, Acl.Resource.TOPIC, "*"));
+    List<Acl> allow = List.of(Acl.allow("User:bob", Operation.ALL, Acl.Resource.TOPIC, "*"));
+    var denial = new ControllerRequest.AlterAcls(deny, List.of());
+
+    assertEquals(ErrorCode.INVALID_REQUEST, errorOf(open, denial));
+    assertEquals(ErrorCode.INVALID_REQUEST, errorOf(open, withTicket(denial)));
+    assertEquals(ErrorCode.NONE, errorOf(open, new ControllerRequest.AlterAcls(allow, deny)));
+    assertEquals(ErrorCode.NONE, errorOf(gate, denial));
+  }
+
+  @Test
+  void lengthening_a_retention_needs_the_permissions_to_create_and_to_configure_the_topic() {
+    var topic = new ControllerRequest.CreateTopic(ORDERS.topicId(), "orders", 1, 1, Map.of());
+
+    errorOf(gate, withTicket(topic.onlyLengtheningRetention()));
+
+    assertThat(checkedPermissions)
+        .containsExactly(
+            RequiredPermission.topic(Operation.CREATE, "orders"),
+            RequiredPermission.topic(Operation.ALTER_CONFIGS, "orders"));
+    assertThat(counts()).containsOnlyKeys("Controller.CreateTopic");
+  }
+
+  private static ControllerRequest withTicket(ControllerRequest.Change change) {
+    return new ControllerRequest.TicketedChange(
+        new UUID(2, 2), new ChangeTicket(1, 0, 0), -1, change);
+  }
+
+  private ErrorCode errorOf(RequestGate target, ControllerRequest request) {
+    target.handleRequest(
+        CLIENT,
+        request,
+        responses::add,
+        respond -> respond.accept(new ControllerResponse.Done(ErrorCode.NONE)));
+    return responses.getLast().error();
   }
 
   private Map<String, RequestStatistics> counts() {

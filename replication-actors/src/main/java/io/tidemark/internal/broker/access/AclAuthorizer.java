@@ -26,6 +26,11 @@ public final class AclAuthorizer implements Authorizer {
   }
 
   @Override
+  public boolean enforcesAcls() {
+    return settings.authorization();
+  }
+
+  @Override
   public boolean allows(Caller caller, RequiredPermission access) {
     if (caller.kind() != Caller.Kind.CLIENT || access.equals(RequiredPermission.NONE)) {
       return true;

@@ -16,7 +16,7 @@ import java.util.Set;
 
 /**
  * Handles the controller's requests to create, delete and list Kafka-style ACLs, which are stored
- * in the metadata log. Requests are idempotent, so clients can retry them.
+ * in the metadata log.
  */
 public final class AclChanges {
   public static final int MAX_ACLS = 10_000;

@@ -6,6 +6,8 @@ import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.protocol.controller.ReplicaLogEnd;
 import java.util.List;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An event that drives {@code ControllerCore}, the controller's decision logic: a request, a timer
@@ -34,8 +36,14 @@ public sealed interface ControllerInput {
    * A broker or client has sent a request to the controller.
    *
    * @param token identifies the request, and is returned with the reply
+   * @param changeId the ID of a change that came with a valid ticket, and otherwise null
    */
-  record RequestReceived(long token, ControllerRequest request) implements ForActiveController {}
+  record RequestReceived(long token, ControllerRequest request, @Nullable UUID changeId)
+      implements ForActiveController {
+    public RequestReceived(long token, ControllerRequest request) {
+      this(token, request, /* changeId= */ null);
+    }
+  }
 
   /**
    * A metadata change that other code on this node submits. It gets a reply just as a request does.

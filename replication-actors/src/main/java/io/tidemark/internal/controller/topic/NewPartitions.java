@@ -16,6 +16,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse.Failed;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
@@ -39,7 +40,7 @@ public record NewPartitions(
   static final int ANY_BROKER = -1;
 
   /** The limit on a partition's replicas, with which a topic's description fits into a message. */
-  public static final int MAX_REPLICATION_FACTOR = 10;
+  public static final int MAX_REPLICATION_FACTOR = ReplicaCount.MAX;
 
   /**
    * The cluster-wide limit on partitions. It bounds the nodes' memory, and the time that a failover

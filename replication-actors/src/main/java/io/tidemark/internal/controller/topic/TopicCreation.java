@@ -18,6 +18,7 @@ import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Validates a request to create a topic on the active controller, and writes the topic and all of
@@ -188,6 +189,21 @@ public final class TopicCreation {
     if (request.wantedReplicas() > NewPartitions.MAX_REPLICATION_FACTOR) {
       return NewPartitions.rejectReplicationFactor(request.name(), request.wantedReplicas());
     }
+    rejection = checkConfigs(request, defaults, changes.image());
+    if (rejection != null) {
+      return rejection;
+    }
+    int initial = request.replicationFactor();
+    ReplicaCount replicas = new ReplicaCount(initial, Math.max(initial, request.wantedReplicas()));
+    changes.add(
+        new TopicCreated(request.name(), request.topicId(), request.configs(), defaults, replicas));
+    partitions.addTo(changes, requiredBroker);
+    return new ControllerResponse.TopicCreated(ErrorCode.NONE, request.topicId());
+  }
+
+  /** Returns a rejection if the requested settings are invalid, and otherwise null. */
+  static @Nullable Failed checkConfigs(
+      CreateTopic request, Map<String, String> defaults, MetadataImage image) {
     if (request.configs() == null) {
       return reject(
           ErrorCode.INVALID_CONFIG,
@@ -198,17 +214,12 @@ public final class TopicCreation {
     all.putAll(request.configs());
     String problem = TopicConfig.problemOf(all);
     if (problem == null && !TopicName.INTERNAL.contains(request.name())) {
-      problem = TopicConfig.sizeProblemOf(request.configs(), changes.image().maxBatchBytes());
+      problem = TopicConfig.sizeProblemOf(request.configs(), image.maxBatchBytes());
     }
 
     if (problem != null) {
       return reject(ErrorCode.INVALID_CONFIG, "topic '%s': %s", request.name(), problem);
     }
-    int initial = request.replicationFactor();
-    ReplicaCount replicas = new ReplicaCount(initial, Math.max(initial, request.wantedReplicas()));
-    changes.add(
-        new TopicCreated(request.name(), request.topicId(), request.configs(), defaults, replicas));
-    partitions.addTo(changes, requiredBroker);
-    return new ControllerResponse.TopicCreated(ErrorCode.NONE, request.topicId());
+    return null;
   }
 }

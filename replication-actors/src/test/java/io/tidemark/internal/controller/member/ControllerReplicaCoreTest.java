@@ -14,11 +14,13 @@ import io.tidemark.internal.controller.config.FeatureLevelChanges;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.metadata.BrokerFixtures;
+import io.tidemark.internal.metadata.MetadataBatchCodec;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.MetadataRecordCodec;
 import io.tidemark.internal.partition.PendingRequests;
 import io.tidemark.internal.partition.ScenarioDisk;
 import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.controller.ChangeCall;
 import io.tidemark.internal.protocol.controller.ClockReading;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AddVoter;
@@ -32,6 +34,7 @@ import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.SessionConfirmed;
 import io.tidemark.internal.protocol.controller.QuorumMessage.BeginQuorumEpoch;
 import io.tidemark.internal.protocol.controller.QuorumMessage.HelloRequest;
+import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.replica.ConfirmEpochResponse;
 import io.tidemark.internal.quorum.LoneMember;
 import io.tidemark.internal.quorum.QuorumCore;
@@ -41,6 +44,8 @@ import io.tidemark.internal.quorum.model.QuorumInput;
 import io.tidemark.internal.quorum.model.QuorumMember;
 import io.tidemark.internal.quorum.model.QuorumSettings;
 import io.tidemark.internal.replication.ReplicaEffect;
+import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.FeatureLevel;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -208,6 +213,68 @@ class ControllerReplicaCoreTest {
 
     core.handleQuorumInput(new QuorumInput.ResignRequested());
     assertEquals(ErrorCode.NOT_CONTROLLER, responses.get(0).error());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 0", "2, 2"})
+  void a_late_copy_of_a_completed_change_has_no_effect_at_either_feature_level(
+      int level, int recordedIds) {
+    startAloneAt(level, BuildVersion.CURRENT);
+    ChangeCall pause = beginCall(ControllerRequest.AlterSettings.pauseMoves(true));
+    respondAlone(pause.request());
+    respondAlone(beginCall(ControllerRequest.AlterSettings.pauseMoves(false)).request());
+    long endOffset = disk.state().endOffset();
+
+    assertEquals(ErrorCode.NONE, respondAlone(pause.request()).error());
+
+    assertEquals(endOffset, disk.state().endOffset());
+    assertFalse(committedImage().settings().areMovesPaused());
+    assertEquals(recordedIds, committedImage().completedChanges().offsets().size());
+  }
+
+  @Test
+  void no_ticket_is_issued_while_a_registered_node_runs_a_release_without_tickets() {
+    startAloneAt(1, new BuildVersion("0.1.0", /* minLevel= */ 1, /* maxLevel= */ 1));
+
+    assertFalse(beginCall(new ControllerRequest.DrainBroker(1)).hasTicket());
+  }
+
+  private void startAloneAt(int level, BuildVersion registered) {
+    waitForOthers();
+    core.handleReadCompleted(reads.remove());
+    core.submitDecision(
+        changes -> {
+          changes.add(new MetadataRecord.FeatureLevelSet(FeatureLevel.of(level)));
+          return new ControllerResponse.Done(ErrorCode.NONE);
+        },
+        response -> {});
+    respondAlone(
+        BrokerFixtures.withBuild(
+            registered, BrokerFixtures.registration(1, new UUID(1, 1), new UUID(1, 0), "host1:1")));
+  }
+
+  private ChangeCall beginCall(ControllerRequest.Change change) {
+    ChangeCall call = new ChangeCall(new UUID(9, disk.state().endOffset()), change);
+    call.handleResponse(call.request(), respondAlone(call.request()));
+    return call;
+  }
+
+  /** Returns the response of the only voter, after its disk has done all that was pending. */
+  private ControllerResponse respondAlone(ControllerRequest request) {
+    List<ControllerResponse> responses = new ArrayList<>();
+    core.handleRequest(request, responses::add);
+    flush();
+    while (!reads.isEmpty()) {
+      core.handleReadCompleted(reads.remove());
+    }
+    return responses.getFirst();
+  }
+
+  private MetadataImage committedImage() {
+    long end = disk.state().endOffset();
+    return MetadataBatchCodec.applyBatches(
+            MetadataImage.EMPTY, disk.read(disk.state(), 0, end, 1 << 20), end)
+        .after();
   }
 
   @Test

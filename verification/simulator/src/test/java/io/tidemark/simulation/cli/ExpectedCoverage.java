@@ -6,6 +6,7 @@ import io.tidemark.simulation.BackupChecker;
 import io.tidemark.simulation.NodeLifecycleFaults;
 import io.tidemark.simulation.PermanentFault;
 import io.tidemark.simulation.RecreatedTopicWorkload;
+import io.tidemark.simulation.RepeatedChangesWorkload;
 import io.tidemark.simulation.RollingUpgradeWorkload;
 import io.tidemark.simulation.SecondCluster;
 import io.tidemark.simulation.plan.PlannedFault;
@@ -108,6 +109,7 @@ final class ExpectedCoverage {
       case REASSIGNMENTS ->
           List.of("hanging-move-abandoned", "fault-shrink-to-dead-replica", "replica-removed");
       case RECREATED_TOPICS -> RecreatedTopicWorkload.COVERAGE;
+      case REPEATED_CHANGES -> RepeatedChangesWorkload.COVERAGE;
       case JOURNAL -> List.of(JOURNAL.split(" "));
       case RELEASES -> List.of("release-deployed", "release-rolled-back", "machine-unreadable");
       case MACHINES -> List.of(MACHINES.split(" "));

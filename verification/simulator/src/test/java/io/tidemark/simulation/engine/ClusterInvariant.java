@@ -40,6 +40,9 @@ public enum ClusterInvariant {
    */
   CLIENT_METADATA_NEVER_GOES_BACK,
 
+  /** Once a client's change of the metadata has completed, no copy of it takes effect. */
+  COMPLETED_CHANGE_NEVER_REPEATS,
+
   /** Each leader epoch has at most one leader, and no kind of epoch decreases. */
   ONE_LEADER_PER_EPOCH,
 

@@ -10,6 +10,8 @@ public enum SimulationFeature {
   RECORDS,
   /** A topic is deleted and created again under its clients: {@code RecreatedTopicWorkload}. */
   RECREATED_TOPIC,
+  /** An operator's changes are delayed and repeated: {@code RepeatedChangesWorkload}. */
+  REPEATED_CHANGES,
   /** Members of a group that copy records in transactions. */
   TRANSACTIONS,
   /** Callers of replicated state machines. */

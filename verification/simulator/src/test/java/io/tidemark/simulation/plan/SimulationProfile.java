@@ -63,6 +63,12 @@ public enum SimulationProfile {
       /* faults= */ 5,
       Rates.USUAL,
       SimulationFeature.RECREATED_TOPIC),
+  REPEATED_CHANGES(
+      /* seedsInCi= */ 50,
+      /* steps= */ 4_000,
+      /* faults= */ 8,
+      Rates.USUAL,
+      SimulationFeature.REPEATED_CHANGES),
   UNCLEAN(
       /* seedsInCi= */ 50,
       /* steps= */ 2_000,

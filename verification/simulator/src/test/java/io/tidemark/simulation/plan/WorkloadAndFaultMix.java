@@ -59,7 +59,8 @@ public record WorkloadAndFaultMix(
                   SimulationProfile.LINKS,
                   SimulationProfile.DISKS,
                   SimulationProfile.LEASES,
-                  SimulationProfile.RECREATED_TOPICS))
+                  SimulationProfile.RECREATED_TOPICS,
+                  SimulationProfile.REPEATED_CHANGES))
           .mix(random);
     }
     Set<SimulationFeature> traits = EnumSet.of(random.oneOf(CLIENTS));

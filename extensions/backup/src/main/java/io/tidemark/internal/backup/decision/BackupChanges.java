@@ -361,6 +361,9 @@ public final class BackupChanges {
     ReplicaCount replicas = new ReplicaCount(partitions.replicationFactor(), wantedReplicas);
     changes.add(
         new MetadataRecord.TopicCreated(name, id, topic.configs(), topic.defaults(), replicas));
+    if (topic.hasGrown()) {
+      changes.add(new MetadataRecord.TopicConfigured(id, topic.configs(), /* hasGrown= */ true));
+    }
     changes.add(new MetadataRecord.TopicRestored(id, /* filling= */ true));
     List<List<Integer>> placed = partitions.placeReplicas(id, changes.image());
     RestoreEpochBase epochBase = epochBaseOf(manifest, changes);

@@ -155,7 +155,8 @@ public final class TopicRequests {
             ReplicaCount.FIXED,
             Map.of(),
             defaults.configs(),
-            TopicConfig.DEFAULT)
+            TopicConfig.DEFAULT,
+            /* hasGrown= */ false)
         .withConfigs(configsOf(topicRequest));
   }
 

@@ -23,6 +23,7 @@ public final class RequestExchange {
   private final Runnable releaseBuffer;
   private @Nullable Send response;
   private boolean mustNotBeOvertaken;
+  private volatile boolean isConnectionOpen = true;
   private volatile Outcome outcome = Outcome.PENDING;
 
   /**
@@ -97,6 +98,16 @@ public final class RequestExchange {
   public long responseBytes() {
     // Reading the volatile outcome first makes the response visible to this thread.
     return isCompleted() && response != null ? response.size() : 0;
+  }
+
+  /** Records that the connection has closed, as it does when a client gives up a request. */
+  public void markConnectionClosed() {
+    isConnectionOpen = false;
+  }
+
+  /** Returns whether the client could still receive the response. Any thread may call it. */
+  public boolean isConnectionOpen() {
+    return isConnectionOpen;
   }
 
   public void releaseReceiveBuffer() {

@@ -219,7 +219,8 @@ public final class MetadataRequests {
   private void autoCreateTopic(String topic, Caller caller, MetadataImage image) {
 
     broker.sendToController(
-        caller,
+        // The client has its response already, and may close the connection.
+        caller.waitingWhile(() -> true),
         new CreateTopic(
                 UUID.randomUUID(),
                 topic,

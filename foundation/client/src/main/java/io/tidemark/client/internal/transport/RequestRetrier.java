@@ -68,10 +68,22 @@ public final class RequestRetrier {
       Function<ActorRef<T>, BrokerMessage> createRequest,
       Duration retryAfter,
       Predicate<T> isFinal) {
-    return retryUntilFinal(
-            remainingTime -> nodes.askAny(responseType, createRequest, remainingTime.get()),
-            retryAfter,
-            isFinal)
+    return askAnyBroker(
+        remainingTime -> nodes.askAny(responseType, createRequest, remainingTime.get()),
+        retryAfter,
+        isFinal);
+  }
+
+  /**
+   * Retries like the method above, for an attempt that may take several requests.
+   *
+   * @param attempt as for {@link #retryUntilFinal}
+   */
+  public <T> CompletionStage<T> askAnyBroker(
+      Function<Supplier<Duration>, CompletionStage<T>> attempt,
+      Duration retryAfter,
+      Predicate<T> isFinal) {
+    return retryUntilFinal(attempt, retryAfter, isFinal)
         .exceptionallyCompose(
             failure ->
                 CompletableFuture.failedFuture(withTimeoutDetails(FailureCauses.unwrap(failure))));

@@ -16,11 +16,14 @@ import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.protocol.metadata.BackupTask;
+import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
 import io.tidemark.internal.version.BuildVersion;
+import io.tidemark.internal.version.SinceFeatureLevel;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -92,7 +95,8 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = ControllerRequest.HostState.class, name = "host-state"),
   @JsonSubTypes.Type(
       value = ControllerRequest.RemoveMachineType.class,
-      name = "remove-machine-type")
+      name = "remove-machine-type"),
+  @JsonSubTypes.Type(value = ControllerRequest.TicketedChange.class, name = "ticketed-change")
 })
 public sealed interface ControllerRequest extends Request<ControllerResponse> {
 
@@ -112,6 +116,47 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   @Override
   default ControllerResponse errorResponse(ErrorCode error, String reason) {
     return new ControllerResponse.Failed(error, reason);
+  }
+
+  /** Returns the change inside a {@link TicketedChange}, and any other request itself. */
+  default ControllerRequest content() {
+    return this;
+  }
+
+  /**
+   * A change that an operator or an application requests. Repeating it would undo whatever was
+   * changed in between, so its sender passes it through a {@link ChangeCall}.
+   */
+  sealed interface Change extends ControllerRequest {
+    /** How long a native client waits for a response before it also asks another broker. */
+    Duration RETRY_AFTER = Duration.ofSeconds(5);
+
+    /** Returns false if this request only reads or checks, so that a late copy does no harm. */
+    default boolean needsTicket() {
+      return !validateOnly();
+    }
+  }
+
+  /**
+   * One copy of a change, which the controller carries out only if it has not decided another copy,
+   * and only while the ticket is valid.
+   *
+   * @param changeId is the same in all copies of one call, whichever ticket they have
+   * @param earlierCopiesOffset the metadata offset of the call's first ticket, or {@link
+   *     MetadataOffsets#NONE} if this is the first ticket
+   */
+  @SinceFeatureLevel(2)
+  record TicketedChange(UUID changeId, ChangeTicket ticket, long earlierCopiesOffset, Change change)
+      implements ControllerRequest {
+    @Override
+    public ControllerRequest content() {
+      return change;
+    }
+
+    @Override
+    public RequiredPermission requiredPermission() {
+      return change.requiredPermission();
+    }
   }
 
   /**
@@ -336,6 +381,10 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param configs settings of the topic by name, see {@code TopicConfig}
    * @param assignment the replicas of each partition; empty lets the controller choose
    * @param wantedReplicas the number up to which replicas are added as nodes join, or 0 to add none
+   * @param comparesExisting whether an existing topic is compared with this request, and reported
+   *     as {@link ControllerResponse.TopicCompared}
+   * @param lengthensRetention whether the request creates nothing, and only raises the retention
+   *     limits of the existing topic to those in {@code configs}
    */
   record CreateTopic(
       UUID topicId,
@@ -345,10 +394,41 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       Map<String, String> configs,
       List<List<Integer>> assignment,
       boolean validateOnly,
-      int wantedReplicas)
-      implements ControllerRequest {
+      int wantedReplicas,
+      @OptionalField
+          @JsonInclude(Include.NON_DEFAULT)
+          @SinceFeatureLevel(value = 2, ignorable = true)
+          boolean comparesExisting,
+      @OptionalField
+          @JsonInclude(Include.NON_DEFAULT)
+          @SinceFeatureLevel(value = 2, ignorable = true)
+          boolean lengthensRetention)
+      implements Change {
     public CreateTopic {
       assignment = assignment.stream().map(List::copyOf).toList();
+    }
+
+    /** Creates a request that fails if the topic exists. */
+    public CreateTopic(
+        UUID topicId,
+        String name,
+        int partitions,
+        int replicationFactor,
+        Map<String, String> configs,
+        List<List<Integer>> assignment,
+        boolean validateOnly,
+        int wantedReplicas) {
+      this(
+          topicId,
+          name,
+          partitions,
+          replicationFactor,
+          configs,
+          assignment,
+          validateOnly,
+          wantedReplicas,
+          /* comparesExisting= */ false,
+          /* lengthensRetention= */ false);
     }
 
     /** Creates a request that lets the controller place the topic's replicas. */
@@ -381,13 +461,37 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
      * join.
      */
     public CreateTopic withReplicas(int initial, int wanted) {
+      return copy(initial, wanted, comparesExisting, lengthensRetention);
+    }
+
+    /** Returns a copy that creates the topic, or else compares the existing topic with it. */
+    public CreateTopic orCompare() {
+      return copy(replicationFactor, wantedReplicas, /* compares= */ true, /* lengthens= */ false);
+    }
+
+    /** Returns a copy that only lengthens the retention of the existing topic. */
+    public CreateTopic onlyLengtheningRetention() {
+      return copy(replicationFactor, wantedReplicas, /* compares= */ false, /* lengthens= */ true);
+    }
+
+    private CreateTopic copy(int initial, int wanted, boolean compares, boolean lengthens) {
       return new CreateTopic(
-          topicId, name, partitions, initial, configs, assignment, validateOnly, wanted);
+          topicId,
+          name,
+          partitions,
+          initial,
+          configs,
+          assignment,
+          validateOnly,
+          wanted,
+          compares,
+          lengthens);
     }
 
     @Override
     public RequiredPermission requiredPermission() {
-      return RequiredPermission.topic(Operation.CREATE, name);
+      return RequiredPermission.topic(
+          lengthensRetention ? Operation.ALTER_CONFIGS : Operation.CREATE, name);
     }
   }
 
@@ -446,8 +550,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *     reassignment
    */
   record AlterPartitionReassignment(
-      String topic, int partition, @MayBeNull @Nullable List<Integer> replicas)
-      implements ControllerRequest {
+      String topic, int partition, @MayBeNull @Nullable List<Integer> replicas) implements Change {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
@@ -455,7 +558,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /** Deletes a topic. With its ID, a late retry cannot delete a newer topic of the same name. */
-  record DeleteTopic(String topic, UUID topicId) implements ControllerRequest {
+  record DeleteTopic(String topic, UUID topicId) implements Change {
     public DeleteTopic {
       Objects.requireNonNull(topicId, "topicId");
     }
@@ -474,7 +577,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record CreatePartitions(
       String topic, int count, List<List<Integer>> assignment, boolean validateOnly)
-      implements ControllerRequest {
+      implements Change {
     public CreatePartitions {
       assignment = assignment.stream().map(List::copyOf).toList();
     }
@@ -492,7 +595,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record AlterTopicConfigs(
       String topic, Map<String, String> set, List<String> reset, boolean validateOnly)
-      implements ControllerRequest {
+      implements Change {
     public AlterTopicConfigs {
       set = CollisionSafeMaps.copyOf(set);
       reset = List.copyOf(reset);
@@ -522,8 +625,20 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * Asks where the committed metadata log ends. The controller responds only after the voters have
    * confirmed that it still leads, so the offset in the response's envelope covers everything that
    * was committed before the request.
+   *
+   * @param wantsTicket whether the sender also asks for a {@link ChangeTicket}. This is a field and
+   *     not a request of its own, because a node that knows no tickets still responds to it
    */
-  record ConfirmMetadataOffset() implements ControllerRequest {
+  record ConfirmMetadataOffset(
+      @OptionalField
+          @JsonInclude(Include.NON_DEFAULT)
+          @SinceFeatureLevel(value = 2, ignorable = true)
+          boolean wantsTicket)
+      implements ControllerRequest {
+    public ConfirmMetadataOffset() {
+      this(/* wantsTicket= */ false);
+    }
+
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.NONE;
@@ -544,7 +659,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param unclean true gives a partition without a leader any live replica; false elects the first
    *     replica
    */
-  record ElectLeader(String topic, int partition, boolean unclean) implements ControllerRequest {
+  record ElectLeader(String topic, int partition, boolean unclean) implements Change {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
@@ -552,7 +667,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /** Moves a broker's replicas and its vote to other brokers, and gives it no new ones. */
-  record DrainBroker(int brokerId) implements ControllerRequest {
+  record DrainBroker(int brokerId) implements Change {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
@@ -560,7 +675,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /** Undoes {@link DrainBroker}. */
-  record ActivateBroker(int brokerId) implements ControllerRequest {
+  record ActivateBroker(int brokerId) implements Change {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
@@ -575,7 +690,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /** Lets the controller move the topic's replicas for balance, although an operator chose them. */
-  record UnpinTopic(String topic) implements ControllerRequest {
+  record UnpinTopic(String topic) implements Change {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
@@ -589,7 +704,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    */
   record AlterSettings(
       SettingsOwner owner, Map<String, String> set, List<String> reset, boolean validateOnly)
-      implements ControllerRequest {
+      implements Change {
     /**
      * The name of the cluster-wide setting that pauses the controller's automatic reassignments.
      */
@@ -622,7 +737,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /** Raises the cluster's feature level to the highest one that all nodes support (KIP-778). */
-  record RaiseLevel() implements ControllerRequest {
+  record RaiseLevel() implements Change {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
@@ -638,7 +753,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /** Removes the registration of a broker that has stopped for good, and has no replicas. */
-  record UnregisterBroker(int brokerId) implements ControllerRequest {
+  record UnregisterBroker(int brokerId) implements Change {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
@@ -646,7 +761,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /** Makes a registered broker a voter in the controller quorum (KIP-853). */
-  record AddVoter(int brokerId) implements ControllerRequest {
+  record AddVoter(int brokerId) implements Change {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
@@ -654,7 +769,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /** Removes a voter from the controller quorum (KIP-853). */
-  record RemoveVoter(int brokerId) implements ControllerRequest {
+  record RemoveVoter(int brokerId) implements Change {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
@@ -670,7 +785,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /** Creates and deletes access rules in one step, at most {@link Acl#MAX_PER_MESSAGE}. */
-  record AlterAcls(List<Acl> create, List<Acl> delete) implements ControllerRequest {
+  record AlterAcls(List<Acl> create, List<Acl> delete) implements Change {
     public AlterAcls {
       create = List.copyOf(create);
       delete = List.copyOf(delete);
@@ -702,10 +817,16 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param after the last backup of the previous responses; null for none
    */
   record RunBackupTask(UUID id, BackupTask task, @MayBeNull @Nullable Backup after)
-      implements ControllerRequest {
+      implements Change {
     public RunBackupTask {
       Objects.requireNonNull(id, "id");
       Objects.requireNonNull(task, "task");
+    }
+
+    @Override
+    public boolean needsTicket() {
+      return task.kind() == BackupTask.Kind.RESTORE
+          || task.kind() == BackupTask.Kind.CANCEL_RESTORE;
     }
 
     /**
@@ -728,7 +849,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
   }
 
   /** Resumes the work that a restore has paused, such as retention, compaction and timers. */
-  record FinishRestore() implements ControllerRequest {
+  record FinishRestore() implements Change {
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.cluster(Operation.ALTER);
@@ -746,7 +867,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * Deletes the topic of a state machine type that no node runs. The topic ID keeps a late retry
    * from deleting a newer type of the same name.
    */
-  record RemoveMachineType(String type, UUID topicId) implements ControllerRequest {
+  record RemoveMachineType(String type, UUID topicId) implements Change {
     public RemoveMachineType {
       Objects.requireNonNull(topicId, "topicId");
     }

@@ -10,6 +10,7 @@ import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.version.SinceFeatureLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -38,9 +39,20 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = ControllerResponse.ProducerIdGiven.class, name = "producer-id"),
   @JsonSubTypes.Type(value = ControllerResponse.AclsListed.class, name = "acls-listed"),
   @JsonSubTypes.Type(value = ControllerResponse.BackupTaskState.class, name = "backup-task-state"),
-  @JsonSubTypes.Type(value = ControllerResponse.BackupsDescribed.class, name = "backups-described")
+  @JsonSubTypes.Type(value = ControllerResponse.BackupsDescribed.class, name = "backups-described"),
+  @JsonSubTypes.Type(value = ControllerResponse.TicketIssued.class, name = "ticket-issued"),
+  @JsonSubTypes.Type(value = ControllerResponse.TicketExpired.class, name = "ticket-expired"),
+  @JsonSubTypes.Type(value = ControllerResponse.TopicCompared.class, name = "topic-compared")
 })
 public sealed interface ControllerResponse extends Response {
+
+  /**
+   * Returns whether the controller has not decided the request yet, so that it is worth sending
+   * again. A topic that the controller does not know will not appear by retrying.
+   */
+  default boolean invitesRetry() {
+    return error().isRetriable() && error() != ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;
+  }
 
   /** The response to any request that failed; {@code message} says why and what to do. */
   record Failed(ErrorCode error, String message) implements ControllerResponse {}
@@ -72,6 +84,30 @@ public sealed interface ControllerResponse extends Response {
   record LevelRaised(ErrorCode error, int level) implements ControllerResponse {}
 
   record TopicCreated(ErrorCode error, UUID topicId) implements ControllerResponse {}
+
+  /**
+   * Tells how an existing topic differs from the one that was to be created.
+   *
+   * @param error always TOPIC_ALREADY_EXISTS
+   * @param needsLongerRetention whether the request would keep records longer than the topic does
+   * @param differences describes each other difference
+   */
+  @SinceFeatureLevel(2)
+  record TopicCompared(
+      ErrorCode error, UUID topicId, boolean needsLongerRetention, List<String> differences)
+      implements ControllerResponse {}
+
+  @SinceFeatureLevel(2)
+  record TicketIssued(ErrorCode error, ChangeTicket ticket) implements ControllerResponse {}
+
+  /**
+   * Guarantees that no copy with the request's ticket is carried out from now on. An earlier copy
+   * may have been.
+   *
+   * @param error always REQUEST_TIMED_OUT
+   */
+  @SinceFeatureLevel(2)
+  record TicketExpired(ErrorCode error) implements ControllerResponse {}
 
   /** The settings of a topic, with its defaults. */
   record TopicConfigs(ErrorCode error, Map<String, String> configs) implements ControllerResponse {}

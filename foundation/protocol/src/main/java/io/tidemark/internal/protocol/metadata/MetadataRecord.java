@@ -1,9 +1,13 @@
 package io.tidemark.internal.protocol.metadata;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import io.tidemark.common.Acl;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.FeatureLevel;
+import io.tidemark.internal.version.SinceFeatureLevel;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
@@ -121,10 +125,26 @@ public sealed interface MetadataRecord {
     }
   }
 
-  /** Replaces a topic's own settings. */
-  record TopicConfigured(UUID topicId, Map<String, String> configs) implements MetadataRecord {
+  /**
+   * Replaces a topic's own settings.
+   *
+   * @param hasGrown whether the topic got further partitions while it may have had records, so that
+   *     the records of one key may be in several partitions
+   */
+  record TopicConfigured(
+      UUID topicId,
+      Map<String, String> configs,
+      @OptionalField
+          @JsonInclude(Include.NON_DEFAULT)
+          @SinceFeatureLevel(value = 2, ignorable = true)
+          boolean hasGrown)
+      implements MetadataRecord {
     public TopicConfigured {
       configs = Map.copyOf(configs);
+    }
+
+    public TopicConfigured(UUID topicId, Map<String, String> configs) {
+      this(topicId, configs, /* hasGrown= */ false);
     }
   }
 
@@ -151,6 +171,14 @@ public sealed interface MetadataRecord {
    * it was written.
    */
   record NoOperation() implements MetadataRecord {}
+
+  /**
+   * Tells later controllers that a requested change was carried out, so that they do not repeat it.
+   *
+   * @param offset where this record is in the log, which a snapshot would otherwise not tell
+   */
+  @SinceFeatureLevel(2)
+  record ChangeCompleted(UUID changeId, long offset) implements MetadataRecord {}
 
   /** All producer IDs below {@code next} are already assigned. */
   record ProducerIdsGiven(long next) implements MetadataRecord {}

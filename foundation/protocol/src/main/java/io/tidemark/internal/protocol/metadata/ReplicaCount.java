@@ -13,6 +13,9 @@ public record ReplicaCount(int initial, int wanted) {
   /** The fewest replicas, and the fewest voters, with which any one node may fail. */
   public static final int MIN_FAULT_TOLERANT = 3;
 
+  /** The most replicas that a partition may have. */
+  public static final int MAX = 10;
+
   /** Keeps each partition at its current number of replicas. */
   public static final ReplicaCount FIXED = new ReplicaCount(Integer.MAX_VALUE, 0);
 
