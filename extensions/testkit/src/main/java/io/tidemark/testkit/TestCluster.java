@@ -203,7 +203,8 @@ public abstract class TestCluster
         awaitTopic(topic, description -> !description.partitions().isEmpty()).partitions().size();
     List<@Nullable V> values = new ArrayList<>();
     for (int i = 0; i < partitions; i++) {
-      PartitionReader offsetReader = InProcessNodes.await(client().reader(topic, i));
+      PartitionReader offsetReader =
+          InProcessNodes.await(client().reader(topic, i, IsolationLevel.READ_UNCOMMITTED));
       PartitionReader reader = InProcessNodes.await(client().reader(topic, i, isolation));
       try {
         var records =

@@ -236,6 +236,40 @@ class CompactionExamplesTest {
   }
 
   @Test
+  void readers_hide_open_and_aborted_transactions_unless_they_ask_for_them() {
+    TIDEMARK.createTopic("transfers", 1);
+    var bank = Producer.create(producerSettings.withTransactionalId("transfers"));
+    CompletableFuture<Void> body = new CompletableFuture<>();
+    CompletableFuture<Object> written = new CompletableFuture<>();
+    var aborted =
+        bank.transactAsync(
+            it -> {
+              it.send(new ProducerRecord<>("transfers", "alice", "-999"))
+                  .thenAccept(written::complete);
+              return body;
+            });
+    await(written);
+    var readers =
+        List.of(
+            await(tidemark.reader("transfers", 0)),
+            await(tidemark.reader("transfers", 0, "rack")),
+            await(tidemark.replicaReader("transfers", 0, TIDEMARK.leader("transfers", 0))));
+    readers.forEach(reader -> assertEquals(0, await(reader.latest())));
+    body.completeExceptionally(new IllegalStateException("no cover"));
+    await(aborted);
+    long committed =
+        await(producer.send(new ProducerRecord<>("transfers", "alice", "-100"))).offset();
+
+    for (var reader : readers) {
+      assertEquals(committed, await(reader.source(0).runWith(Sink.head(), system)).offset());
+      reader.stop();
+    }
+    var uncommitted = await(tidemark.reader("transfers", 0, IsolationLevel.READ_UNCOMMITTED));
+    assertEquals(0, await(uncommitted.source(0).runWith(Sink.head(), system)).offset());
+    uncommitted.stop();
+  }
+
+  @Test
   void a_table_follows_added_partitions_and_a_topic_that_is_created_again() {
     TIDEMARK.createTopic("stock", 1, COMPACT);
     try (var table = Table.of(reading, "stock")) {

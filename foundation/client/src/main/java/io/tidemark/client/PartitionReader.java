@@ -29,8 +29,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks up offsets in one partition and reads its raw records, up to the high watermark. Most
- * applications read with a {@link Consumer} instead.
+ * Looks up offsets in one partition and reads its records as bytes. Most applications read with a
+ * {@link Consumer} instead. Unless a reader was created with {@code READ_UNCOMMITTED}, it stops
+ * before the first open transaction, and its sources omit aborted records.
  *
  * <pre>{@code
  * CompletionStage<Long> end = client.reader("orders", 0)
@@ -113,8 +114,8 @@ public final class PartitionReader {
   }
 
   /**
-   * Returns the offset after the last committed record. With {@code READ_COMMITTED}, the result
-   * does not go beyond the start of the first open transaction.
+   * Returns the offset after the last committed record. Unless the reader was created with {@code
+   * READ_UNCOMMITTED}, the result does not go beyond the start of the first open transaction.
    */
   public CompletionStage<Long> latest() {
     return pool.deliver(listOffset(Position.LATEST, -1));
@@ -147,8 +148,9 @@ public final class PartitionReader {
 
   /**
    * Fetches record batches from an offset as they are stored, including transaction markers and
-   * aborted records. If no records arrive within 500 ms, the result is empty. Fails with {@link
-   * OffsetOutOfRangeException} if the offset is not in the log.
+   * aborted records, so use {@link #source(long)} to read what was committed. If no records arrive
+   * within 500 ms, the result is empty. Fails with {@link OffsetOutOfRangeException} if the offset
+   * is not in the log.
    */
   public CompletionStage<Batches> fetch(long offset) {
     return pool.deliver(

@@ -3,6 +3,7 @@ package io.tidemark.client;
 import io.tidemark.client.internal.ActorSpawner;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import java.time.Duration;
@@ -25,8 +26,13 @@ final class PartitionReaderFactory {
     this.apiTimeout = apiTimeout;
   }
 
+  /** Starts a reader for administration, which sees all offsets up to the high watermark. */
   CompletionStage<PartitionReader> openLeaderReader(String topic, int partition) {
-    return open(topic, partition, new ReaderActor.Source(-1, ""), apiTimeout);
+    return open(
+        topic,
+        partition,
+        new ReaderActor.Source(-1, "", IsolationLevel.READ_UNCOMMITTED),
+        apiTimeout);
   }
 
   /**

@@ -141,10 +141,6 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     Source(int fixedBrokerId, String rack, IsolationLevel isolation) {
       this(fixedBrokerId, rack, isolation, null);
     }
-
-    Source(int fixedBrokerId, String rack) {
-      this(fixedBrokerId, rack, IsolationLevel.READ_UNCOMMITTED);
-    }
   }
 
   /**

@@ -223,12 +223,13 @@ public final class TidemarkClient {
   }
 
   /**
-   * Creates a reader for the partition's leader. Call {@link PartitionReader#stop} after use. Fails
-   * with {@link ReadException} if the partition number is negative. Whether the partition exists is
-   * checked only by the reader's requests.
+   * Creates a reader for the partition's leader, which hides the records of open and aborted
+   * transactions. Call {@link PartitionReader#stop} after use. Fails with {@link ReadException} if
+   * the partition number is negative. Whether the partition exists is checked only by the reader's
+   * requests.
    */
   public CompletionStage<PartitionReader> reader(String topic, int partition) {
-    return pool.deliver(readers.openLeaderReader(topic, partition));
+    return reader(topic, partition, IsolationLevel.READ_COMMITTED);
   }
 
   /**
@@ -247,13 +248,18 @@ public final class TidemarkClient {
 
   /**
    * Creates a reader that prefers an in-sync replica in its own rack (KIP-392). This reduces the
-   * traffic between racks, but records become visible a little later.
+   * traffic between racks, but records become visible a little later. The reader hides the records
+   * of open and aborted transactions.
    *
    * @param rack the value of {@code tidemark.broker.rack} on these brokers
    */
   public CompletionStage<PartitionReader> reader(String topic, int partition, String rack) {
     return pool.deliver(
-        readers.open(topic, partition, new ReaderActor.Source(-1, rack), apiTimeout));
+        readers.open(
+            topic,
+            partition,
+            new ReaderActor.Source(-1, rack, IsolationLevel.READ_COMMITTED),
+            apiTimeout));
   }
 
   /**
@@ -293,12 +299,17 @@ public final class TidemarkClient {
 
   /**
    * Creates a reader for one specific replica. It returns the records that this broker has and
-   * knows to be committed. {@link PartitionReader#latest} and the other offsets still come from the
-   * leader, so the replica may reach them a little later.
+   * knows to be committed, without those of open and aborted transactions. {@link
+   * PartitionReader#latest} and the other offsets still come from the leader, so the replica may
+   * reach them a little later.
    */
   public CompletionStage<PartitionReader> replicaReader(String topic, int partition, int broker) {
     return pool.deliver(
-        readers.open(topic, partition, new ReaderActor.Source(broker, ""), apiTimeout));
+        readers.open(
+            topic,
+            partition,
+            new ReaderActor.Source(broker, "", IsolationLevel.READ_COMMITTED),
+            apiTimeout));
   }
 
   <T> CompletionStage<ActorRef<T>> spawn(Behavior<T> behavior) {

@@ -281,7 +281,7 @@ class TidemarkClientTest {
     ClusterNodes nodes = new ClusterNodes(countingTransport(lookups), List.of(broker.address()));
     List<ActorRef<ReaderActor.Command>> readers = new ArrayList<>();
     for (int i = 0; i < 100; i++) {
-      var source = new ReaderActor.Source(-1, "");
+      var source = new ReaderActor.Source(-1, "", IsolationLevel.READ_COMMITTED);
       var setup = new ReaderActor.Setup(TOPIC, 0, source, nodes, new CompletableFuture<>());
       readers.add(kit.spawn(ReaderActor.create(setup)));
       CompletableFuture<Long> found = new CompletableFuture<>();

@@ -274,7 +274,7 @@ final class SampleLogs {
   }
 
   private List<ConsumerRecord<ByteBuffer, ByteBuffer>> records(String topic, int partition) {
-    PartitionReader reader = result(client.reader(topic, partition));
+    PartitionReader reader = result(client.reader(topic, partition, READ_UNCOMMITTED));
     return result(
         reader
             .source(result(reader.earliest()), result(reader.latest()))

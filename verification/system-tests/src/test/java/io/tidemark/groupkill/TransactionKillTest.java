@@ -90,7 +90,12 @@ class TransactionKillTest {
       List<Long> stored = new ArrayList<>();
       for (int i = 0; i < 3; i++) {
         await(
-            output(cluster, i, await(await(client.reader(CopierMain.OUTPUT, i)).latest()))
+            output(
+                    cluster,
+                    i,
+                    await(
+                        await(client.reader(CopierMain.OUTPUT, i, IsolationLevel.READ_UNCOMMITTED))
+                            .latest()))
                 .runForeach(stored::add, cluster.system()));
       }
       assertEquals(expected, stored.stream().sorted().toList());

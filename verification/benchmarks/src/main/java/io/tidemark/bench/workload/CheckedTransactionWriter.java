@@ -105,7 +105,8 @@ public final class CheckedTransactionWriter {
     long duplicates = 0;
     long uncommitted = 0;
     for (int i = 0; i < partitions; i++) {
-      long end = await(await(bench.client().reader(topic, i)).latest());
+      long end =
+          await(await(bench.client().reader(topic, i, IsolationLevel.READ_UNCOMMITTED)).latest());
       PartitionReader reader =
           await(bench.client().reader(topic, i, IsolationLevel.READ_COMMITTED));
       List<Integer> read =

@@ -210,7 +210,8 @@ final class CheckedTopic {
 
   private static long fetchEndOffset(ProcessCluster cluster, String name, int partition)
       throws Exception {
-    PartitionReader reader = await(cluster.client().reader(name, partition));
+    PartitionReader reader =
+        await(cluster.client().reader(name, partition, IsolationLevel.READ_UNCOMMITTED));
     long endOffset = await(reader.latest());
     reader.stop();
     return endOffset;

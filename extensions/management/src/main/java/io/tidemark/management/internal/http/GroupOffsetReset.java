@@ -8,6 +8,7 @@ import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.RequiredPermission;
 import java.time.Instant;
@@ -134,7 +135,7 @@ final class GroupOffsetReset {
   private static CompletionStage<Map.Entry<TopicPartition, Long>> lookUpOffset(
       TidemarkClient client, TopicPartition partition, OffsetLookup target) {
     return client
-        .reader(partition.topic(), partition.partition())
+        .reader(partition.topic(), partition.partition(), IsolationLevel.READ_UNCOMMITTED)
         .thenCompose(
             reader -> target.apply(reader).whenComplete((offset, failure) -> reader.stop()))
         .thenApply(offset -> Map.entry(partition, offset));
