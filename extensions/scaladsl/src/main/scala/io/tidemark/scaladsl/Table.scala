@@ -20,10 +20,16 @@ final class Table[K, V] private (val asJava: client.Table[K, V]) extends AutoClo
    */
   def caughtUp(): Future[Done] = asJava.caughtUp().future
 
-  /** Returns the latest value that the table has read for the key, or `None` if the key is absent. */
+  /**
+   * Returns the latest value that the table has read for the key, or `None` if the key is absent.
+   * Throws an `IllegalStateException` until the table has loaded, or if that value is unreadable.
+   */
   def get(key: K): Option[V] = asJava.get(key).toScala
 
-  /** Returns an immutable copy of the table's contents. */
+  /**
+   * Returns an immutable copy of the table's contents. Throws an `IllegalStateException` until the
+   * table has loaded, or if the latest record of any key is unreadable.
+   */
   def snapshot(): Map[K, V] = asJava.snapshot().asScala.toMap
 
   /**

@@ -44,6 +44,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import org.assertj.core.util.Throwables;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -324,14 +325,40 @@ class CompactionExamplesTest {
   }
 
   @Test
-  void an_undeserializable_value_fails_a_table_or_deletes_its_key_if_bad_records_are_skipped() {
+  void an_unreadable_record_fails_only_its_key_until_the_key_is_written_again_or_deleted() {
+    TIDEMARK.createTopic("cards", 1, COMPACT);
+    put("cards", "1", "secret");
+    put("cards", "2", "20");
+    put("cards", "secret", "30");
+    var numbers = Deserializer.json(Integer.class);
+    try (var table = Table.of(ConsumerSettings.create(tidemark, numbers, numbers), "cards")) {
+      await(table.caughtUp());
+      assertEquals(Optional.of(20), table.get(2));
+      var failure = assertThrows(IllegalStateException.class, () -> table.get(1));
+      assertThat(failure)
+          .hasMessageContaining("offset 0")
+          .hasCauseInstanceOf(SerializationException.class);
+      assertThat(Throwables.getStackTrace(failure)).doesNotContain("secret");
+      assertThat(failureOf(table.changes().run(system))).hasMessageContaining("deserialized");
+
+      put("cards", "1", "10");
+      await(table.caughtUp());
+      assertEquals(Optional.of(10), table.get(1));
+      assertThat(assertThrows(IllegalStateException.class, table::snapshot))
+          .hasMessageContaining("offset 2 of partition 0, whose key");
+
+      put("cards", "secret", null);
+      assertEquals(Map.of(1, 10, 2, 20), contentOf(table));
+    }
+  }
+
+  @Test
+  void an_unreadable_value_deletes_its_key_if_bad_records_are_skipped() {
     TIDEMARK.createTopic("counts", 1, COMPACT);
     List.of("1", "many").forEach(value -> put("counts", "a", value));
     put("counts", "b", "2");
     var numbers =
         ConsumerSettings.create(tidemark, Deserializer.string(), Deserializer.json(Integer.class));
-    assertInstanceOf(
-        SerializationException.class, failureOf(Table.of(numbers, "counts").caughtUp()).getCause());
     try (var table = Table.of(numbers.withBadRecords(ConsumerSettings.BadRecords.SKIP), "counts")) {
       assertEquals(new TableChange<>("b", 2), await(table.changes().runWith(Sink.head(), system)));
       assertEquals(Map.of("b", 2), contentOf(table));

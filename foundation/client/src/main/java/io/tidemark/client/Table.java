@@ -25,17 +25,21 @@ import java.util.concurrent.CompletionStage;
  *     prices.caughtUp().thenApply(done -> prices.get("tea"));
  * }</pre>
  *
- * <p>The table is empty until it has first {@linkplain #caughtUp caught up}, and then follows the
- * topic through outages of any length. It reloads the topic if the topic was recreated or
- * truncated, or if compaction removed a tombstone that the table had not read. The previous values
- * stay visible during a reload.
+ * <p>Reads throw an {@link IllegalStateException} until the table has first {@linkplain #caughtUp
+ * caught up}. It then follows the topic through outages of any length. It reloads the topic if the
+ * topic was recreated or truncated, or if compaction removed a tombstone that the table had not
+ * read. The previous values stay visible during a reload.
  *
- * <p>The table fails if it is not authorized to read the topic, if the topic does not exist within
- * 30 seconds of the start, or if a record cannot be deserialized. If {@link
- * ConsumerSettings#withBadRecords} is {@code SKIP} or {@code DEAD_LETTER}, the table instead skips
- * what it cannot deserialize, without writing a dead letter: a record with an unreadable key is
- * ignored, while an unreadable value removes its key from the table. After a failure or {@link
- * #stop}, reads fail with an {@link IllegalStateException}, whose cause is the failure, if any.
+ * <p>If a key's latest value cannot be deserialized, {@link #get} throws for that key, and {@link
+ * #snapshot} and {@link #changes} fail, until the key is written again or deleted. A key that
+ * cannot be deserialized fails only the latter two. If {@link ConsumerSettings#withBadRecords} is
+ * {@code SKIP} or {@code DEAD_LETTER}, the table instead skips what it cannot deserialize, without
+ * writing a dead letter: a record with an unreadable key is ignored, while an unreadable value
+ * removes its key from the table.
+ *
+ * <p>The whole table fails if it is not authorized to read the topic, or if the topic does not
+ * exist within 30 seconds of the start. After a failure or {@link #stop}, reads fail with an {@link
+ * IllegalStateException}, whose cause is the failure, if any.
  *
  * @param <K> the type of the keys, which must implement {@code equals} and {@code hashCode} and
  *     therefore cannot be an array
@@ -88,12 +92,22 @@ public final class Table<K, V> implements AutoCloseable {
     return pool.deliver(done.copy());
   }
 
-  /** Returns the key's current value, or empty if it has none. This method never blocks. */
+  /**
+   * Returns the key's current value, or empty if it has none. This method never blocks.
+   *
+   * @throws IllegalStateException if the table has not loaded yet, has ended, or cannot deserialize
+   *     the key's latest value
+   */
   public Optional<V> get(K key) {
     return view.get(Objects.requireNonNull(key, "key"));
   }
 
-  /** Returns an unmodifiable copy of all keys and values. */
+  /**
+   * Returns an unmodifiable copy of all keys and values.
+   *
+   * @throws IllegalStateException if the table has not loaded yet, has ended, or cannot deserialize
+   *     the latest record of any key
+   */
   public Map<K, V> snapshot() {
     return view.snapshot();
   }
@@ -101,7 +115,9 @@ public final class Table<K, V> implements AutoCloseable {
   /**
    * Returns a source that emits the current value of each key, followed by each change. A slow
    * stream skips to a key's latest value, so it never holds the table back and buffers each key at
-   * most once. The source completes when the table is stopped, and fails if the table fails.
+   * most once. The source emits nothing until the table has loaded, and completes when the table is
+   * stopped. It fails if the table fails, or when it reaches a key whose latest record cannot be
+   * deserialized.
    */
   public Source<TableChange<K, V>, NotUsed> changes() {
     return Source.unfoldResourceAsync(

@@ -20,7 +20,6 @@ import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.text.LogThrottle;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
-import io.tidemark.serialization.SerializationException;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
@@ -68,11 +67,11 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   private record ReadFailed(Throwable failure) implements ReadResult {}
 
   private final LogThrottle lookupLogThrottle = new LogThrottle();
+  private final LogThrottle unreadableLogThrottle = new LogThrottle();
   private final ConsumerSettings<K, V> settings;
   private final String topic;
   private final TableView<K, V> view;
-  private final TableCore<K, V> core = new TableCore<>();
-  private final BadRecordHandler badRecords;
+  private final TableCore<Object, Object> core = new TableCore<>();
   private TableReaders<K, V> readers;
   private boolean hasFailed;
 
@@ -86,8 +85,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     this.settings = settings;
     this.topic = topic;
     this.view = view;
-    this.badRecords = new BadRecordHandler(settings);
-    this.readers = new TableReaders<>(settings, topic, badRecords::logSkipped);
+    this.readers = new TableReaders<>(settings, topic, this::logUnreadable);
   }
 
   static <K, V> Behavior<Command> create(
@@ -149,10 +147,19 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
       var rows =
           readers.decode(fetched.partition(), fetchResult, fetched.from().offset(), next.offset());
       return execute(core.handleFetch(rows));
-    } catch (SerializationException | IllegalStateException e) {
+    } catch (IllegalStateException e) {
       return fail(e);
     } catch (CorruptRecordException e) {
       return onReadFailed(e);
+    }
+  }
+
+  private void logUnreadable(UnreadableRecord record) {
+    var log = EscapingLogger.of(getContext().getLog(), unreadableLogThrottle);
+    if (settings.badRecords() == ConsumerSettings.BadRecords.STOP) {
+      log.warn("Unless a later record replaces it, {}", record.describe(topic));
+    } else {
+      log.warn("Skipped a record: {}", record.toException(topic).getMessage());
     }
   }
 
@@ -168,31 +175,32 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
         && exception.error() == ErrorCode.TOPIC_AUTHORIZATION_FAILED;
   }
 
-  private Behavior<Command> execute(List<TableEffect<K, V>> effects) {
+  private Behavior<Command> execute(List<TableEffect<Object, Object>> effects) {
     effects.forEach(this::execute);
     return hasFailed ? Behaviors.stopped() : this;
   }
 
-  private void execute(TableEffect<K, V> effect) {
+  private void execute(TableEffect<Object, Object> effect) {
     switch (effect) {
-      case TableEffect.Changed<K, V> changed -> view.applyChanges(changed.values());
-      case TableEffect.Loaded<K, V> loaded -> view.replace(loaded.values());
-      case TableEffect.CaughtUp<K, V> caughtUp -> view.completeCatchUps(caughtUp.sequenceNumber());
+      case TableEffect.Changed<Object, Object> changed -> view.applyChanges(changed.values());
+      case TableEffect.Loaded<Object, Object> loaded -> view.replace(loaded.values());
+      case TableEffect.CaughtUp<Object, Object> caughtUp ->
+          view.completeCatchUps(caughtUp.sequenceNumber());
       case TableEffect.RequestMetadata<?, ?> _ ->
           getContext()
               .pipeToSelf(
                   settings.client().metadata().fetchMetadata(topic), TableActor::toLookupResult);
-      case TableEffect.Read<K, V> read ->
+      case TableEffect.Read<Object, Object> read ->
           pipeReadResult(
               readers.open(read.topicId(), read.partition()),
               offset -> new StartOffsetFound(read.partition(), offset));
       case TableEffect.FindEndOffsets<?, ?> _ ->
           pipeReadResult(readers.fetchEndOffsets(), EndOffsetsFound::new);
-      case TableEffect.StopReading<K, V> stop -> {
+      case TableEffect.StopReading<Object, Object> stop -> {
         EscapingLogger.of(getContext().getLog())
             .warn("Table of topic '{}' loads again: {}", topic, stop.reason());
         readers.close();
-        readers = new TableReaders<>(settings, topic, badRecords::logSkipped);
+        readers = new TableReaders<>(settings, topic, this::logUnreadable);
       }
       case TableEffect.NoSuchTopic<?, ?> _ -> {
         ErrorCode error = ErrorCode.UNKNOWN_TOPIC_OR_PARTITION;

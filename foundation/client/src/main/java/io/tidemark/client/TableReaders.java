@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.ReaderActor.FetchResult;
 import io.tidemark.client.internal.KeyValueSerialization;
@@ -30,7 +32,7 @@ final class TableReaders<K, V> {
 
   private final ConsumerSettings<K, V> settings;
   private final String topic;
-  private final Consumer<SerializationException> onSkipped;
+  private final Consumer<UnreadableRecord> onUnreadable;
   private final List<CompletionStage<PartitionReader>> recordReaders = new ArrayList<>();
 
   /**
@@ -40,10 +42,10 @@ final class TableReaders<K, V> {
   private final List<CompletionStage<PartitionReader>> endOffsetReaders = new ArrayList<>();
 
   TableReaders(
-      ConsumerSettings<K, V> settings, String topic, Consumer<SerializationException> onSkipped) {
+      ConsumerSettings<K, V> settings, String topic, Consumer<UnreadableRecord> onUnreadable) {
     this.settings = settings;
     this.topic = topic;
-    this.onSkipped = onSkipped;
+    this.onUnreadable = onUnreadable;
   }
 
   /**
@@ -94,25 +96,23 @@ final class TableReaders<K, V> {
   }
 
   /**
-   * Deserializes a fetch response into table rows, omitting records without a key.
+   * Deserializes a fetch response into table rows, omitting records without a key. A row has an
+   * {@link UnreadableRecord} in place of a value, and an {@link UnreadableRecord.Key} in place of a
+   * key, that cannot be deserialized.
    *
-   * @throws SerializationException if a record cannot be deserialized, unless the settings skip bad
-   *     records
+   * @throws IllegalStateException if a deserializer cannot work for any record
    */
-  Fetch<K, V> decode(int partition, FetchResult fetchResult, long fromOffset, long nextOffset) {
+  Fetch<Object, Object> decode(
+      int partition, FetchResult fetchResult, long fromOffset, long nextOffset) {
     FetchResponse response = fetchResult.response();
-    List<Row<K, V>> rows = new ArrayList<>();
+    List<Row<Object, Object>> rows = new ArrayList<>();
     var records =
         new FetchedRecords(
             topic, fetchResult.topicId(), partition, response, fromOffset, nextOffset);
     while (records.hasNext()) {
-      var record = records.next();
-      K key =
-          decode(RecordPart.KEY, rejectingArrays(settings.keyDeserializer()), record, record.key());
-      if (key != null) {
-        // A bad value deletes its key, because compaction will remove the older value.
-        V value = decode(RecordPart.VALUE, settings.valueDeserializer(), record, record.value());
-        rows.add(new Row<>(key, value, partition, record.offset(), record.timestamp()));
+      Row<Object, Object> row = toRow(records.next());
+      if (row != null) {
+        rows.add(row);
       }
     }
     var compaction = response.cleaned();
@@ -121,39 +121,66 @@ final class TableReaders<K, V> {
     return new Fetch<>(partition, rows, nextOffset, log);
   }
 
-  /** Wraps a key deserializer so that it rejects arrays, which a map would compare by identity. */
-  private static <T> Deserializer<T> rejectingArrays(Deserializer<T> keyDeserializer) {
-    return (topic, data) -> {
-      T key = keyDeserializer.deserialize(topic, data);
-      if (key != null && key.getClass().isArray()) {
-        throw new IllegalArgumentException(
-            "a table cannot compare arrays as keys; use Deserializer.byteBuffer()");
-      }
-      return key;
-    };
-  }
-
-  /**
-   * Deserializes a key or value. Returns null if there is none, or if it is malformed and the
-   * settings skip bad records.
-   */
-  private <T> @Nullable T decode(
-      RecordPart part,
-      Deserializer<T> deserializer,
-      ConsumerRecord<?, ?> record,
-      @Nullable ByteBuffer data) {
-    // A copy, because a result that refers to the bytes would keep the whole fetch in memory.
-    ByteBuffer copy = data == null ? null : ByteBuffer.allocate(data.remaining()).put(data).flip();
-    try {
-      return KeyValueSerialization.deserialize(
-          part, deserializer, topic, record.partition(), record.offset(), copy);
-    } catch (SerializationException e) {
-      if (settings.badRecords() == ConsumerSettings.BadRecords.STOP) {
-        throw e;
-      }
-      onSkipped.accept(e);
+  /** Returns null for a record that changes no key. */
+  private @Nullable Row<Object, Object> toRow(ConsumerRecord<ByteBuffer, ByteBuffer> record) {
+    ByteBuffer keyBytes = record.key();
+    if (keyBytes == null) {
       return null;
     }
+    Object key = decode(RecordPart.KEY, settings.keyDeserializer(), record, keyBytes);
+    if (key == null) {
+      return null;
+    }
+    if (key.getClass().isArray()) {
+      throw new IllegalStateException(
+          "a table cannot compare arrays as keys; use Deserializer.byteBuffer()");
+    }
+    Object value;
+    if (key instanceof UnreadableRecord unreadable) {
+      key = new UnreadableRecord.Key(copyOf(keyBytes));
+      value = record.value() == null ? null : unreadable;
+    } else {
+      value = decode(RecordPart.VALUE, settings.valueDeserializer(), record, record.value());
+    }
+    if (value instanceof UnreadableRecord unreadable) {
+      onUnreadable.accept(unreadable);
+      if (settings.badRecords() != ConsumerSettings.BadRecords.STOP) {
+        // A skipped value deletes its key, because compaction will remove the older value.
+        value = null;
+      }
+    }
+    return new Row<>(key, value, record.partition(), record.offset(), record.timestamp());
+  }
+
+  /** Returns a deserialized key or value, null if there is none, or an {@link UnreadableRecord}. */
+  private @Nullable Object decode(
+      RecordPart part,
+      Deserializer<?> deserializer,
+      ConsumerRecord<?, ?> record,
+      @Nullable ByteBuffer data) {
+    if (data == null) {
+      return null;
+    }
+    Throwable failure;
+    try {
+      return KeyValueSerialization.deserialize(
+          part, deserializer, topic, record.partition(), record.offset(), copyOf(data));
+    } catch (SerializationException e) {
+      failure = requireNonNullElse(e.getCause(), e);
+    } catch (IllegalStateException e) {
+      // Of all errors, only this one is caused by a single record, which is nested too deeply.
+      if (!(e.getCause() instanceof StackOverflowError overflow)) {
+        throw e;
+      }
+      failure = overflow;
+    }
+    return new UnreadableRecord(
+        part, record.partition(), record.offset(), failure.getClass().getName());
+  }
+
+  /** Copies bytes, because a result that refers to them would keep the whole fetch in memory. */
+  private static ByteBuffer copyOf(ByteBuffer data) {
+    return ByteBuffer.allocate(data.remaining()).put(data.duplicate()).flip();
   }
 
   void close() {

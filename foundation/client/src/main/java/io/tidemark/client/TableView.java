@@ -13,6 +13,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.SequencedMap;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -24,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * The table's actor updates this object, and application threads read it without involving the
  * actor. This class also serves the streams from {@code Table.changes()}, and the callers that wait
  * for the table to catch up with its topic.
+ *
+ * <p>Invariant: a read never reports a stored key as absent. It fails before the first load, and if
+ * its result would include an {@link UnreadableRecord}.
  *
  * <p>This class is thread-safe. It completes futures while holding its lock, so callers must move
  * to another thread before they run application code.
@@ -41,7 +45,7 @@ final class TableView<K, V> {
      * The keys that are still to be emitted, each with whether the stream has already received a
      * value for it, and so must be told of a deletion.
      */
-    private final Map<K, Boolean> pendingKeys = new LinkedHashMap<>();
+    private final SequencedMap<Object, Boolean> pendingKeys = new LinkedHashMap<>();
 
     private @Nullable CompletableFuture<Optional<List<TableChange<K, V>>>> demand;
   }
@@ -50,34 +54,65 @@ final class TableView<K, V> {
   final CompletableFuture<Done> actorStopped = new CompletableFuture<>();
 
   private final String topic;
-  private final Map<K, V> values = new ConcurrentHashMap<>();
+
+  /**
+   * The application's keys and values, or the placeholders of {@link UnreadableRecord}. A wrapper
+   * type would cost memory for every key.
+   */
+  private final Map<Object, Object> values = new ConcurrentHashMap<>();
+
   private final Set<Subscriber<K, V>> subscribers = new HashSet<>();
   private final Deque<CompletableFuture<Done>> catchUpWaiters = new ArrayDeque<>();
   private long completedCatchUps;
   private volatile @Nullable Throwable failure;
+  private volatile boolean isLoaded;
   private volatile boolean isClosed;
 
   TableView(String topic) {
     this.topic = topic;
   }
 
+  @SuppressWarnings("unchecked") // Every other value comes from the application's deserializer.
   Optional<V> get(K key) {
-    V value = values.get(key);
+    requireLoaded();
+    Object value = values.get(key);
     // Check after the read, because stopping the table clears the values, which would make the key
     // look absent.
     requireOpen();
-    return Optional.ofNullable(value);
+    requireReadable(value);
+    return Optional.ofNullable((V) value);
   }
 
+  @SuppressWarnings("unchecked") // An unreadable key always has an unreadable value.
   synchronized Map<K, V> snapshot() {
+    requireLoaded();
+    values.values().forEach(this::requireReadable);
+    return Collections.unmodifiableMap(new HashMap<>((Map<K, V>) values));
+  }
+
+  private void requireLoaded() {
     requireOpen();
-    return Collections.unmodifiableMap(new HashMap<>(values));
+    if (!isLoaded) {
+      throw new IllegalStateException(
+          "the table of topic '%s' has not loaded its records yet; wait for caughtUp() before the first read"
+              .formatted(topic));
+    }
   }
 
   private void requireOpen() {
     if (isClosed) {
       throw closedException();
     }
+  }
+
+  private void requireReadable(@Nullable Object value) {
+    if (value instanceof UnreadableRecord record) {
+      throw unreadableException(record);
+    }
+  }
+
+  private IllegalStateException unreadableException(UnreadableRecord record) {
+    return new IllegalStateException(record.describe(topic), record.toException(topic));
   }
 
   private IllegalStateException closedException() {
@@ -117,8 +152,8 @@ final class TableView<K, V> {
   /**
    * Replaces the contents after a load. Subscribers are told only of the keys whose values differ.
    */
-  synchronized void replace(Map<K, V> loaded) {
-    Map<K, @Nullable V> changes = new HashMap<>(loaded);
+  synchronized void replace(Map<?, ?> loaded) {
+    Map<Object, @Nullable Object> changes = new HashMap<>(loaded);
     values.forEach(
         (key, old) -> {
           if (Objects.deepEquals(old, loaded.get(key))) {
@@ -127,19 +162,24 @@ final class TableView<K, V> {
             changes.put(key, loaded.get(key));
           }
         });
-    applyChanges(changes);
+    if (!isClosed) {
+      changes.forEach(this::applyChange);
+      // Set this before the streams get their changes, because their handlers may call get.
+      isLoaded = true;
+      subscribers.forEach(this::deliver);
+    }
   }
 
   /** Applies changes and notifies the subscribers. A null value deletes its key. */
-  synchronized void applyChanges(Map<K, @Nullable V> changes) {
+  synchronized void applyChanges(Map<?, ? extends @Nullable Object> changes) {
     if (!isClosed) {
       changes.forEach(this::applyChange);
       subscribers.forEach(this::deliver);
     }
   }
 
-  private void applyChange(K key, @Nullable V value) {
-    V old;
+  private void applyChange(Object key, @Nullable Object value) {
+    Object old;
     if (value == null) {
       old = values.remove(key);
     } else {
@@ -192,18 +232,29 @@ final class TableView<K, V> {
     subscriber.demand = null;
     if (failure != null) {
       demand.completeExceptionally(closedException());
+    } else if (isClosed) {
+      demand.complete(Optional.empty());
+    } else if (values.get(subscriber.pendingKeys.firstEntry().getKey())
+        instanceof UnreadableRecord record) {
+      demand.completeExceptionally(unreadableException(record));
     } else {
-      demand.complete(isClosed ? Optional.empty() : Optional.of(pollChanges(subscriber)));
+      demand.complete(Optional.of(pollChanges(subscriber)));
     }
   }
 
+  /** Takes the subscriber's next changes, up to the first unreadable record. */
+  @SuppressWarnings("unchecked") // An unreadable key is pending only while it has a record.
   private List<TableChange<K, V>> pollChanges(Subscriber<K, V> subscriber) {
     List<TableChange<K, V>> changes = new ArrayList<>();
-    Iterator<K> keys = subscriber.pendingKeys.keySet().iterator();
+    Iterator<Object> keys = subscriber.pendingKeys.keySet().iterator();
     while (keys.hasNext() && changes.size() < MAX_CHANGES_PER_BATCH) {
-      K key = keys.next();
+      Object key = keys.next();
+      Object value = values.get(key);
+      if (value instanceof UnreadableRecord) {
+        break;
+      }
       keys.remove();
-      changes.add(new TableChange<>(key, values.get(key)));
+      changes.add(new TableChange<>((K) key, (V) value));
     }
     return changes;
   }

@@ -8,6 +8,8 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
+import io.tidemark.serialization.RecordPart;
+import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -73,5 +75,38 @@ class TableViewTest {
     assertEquals(Done.getInstance(), calls.get(0).getNow(null));
     assertFalse(calls.get(1).isDone());
     assertTrue(calls.get(10_000).isCompletedExceptionally());
+  }
+
+  @Test
+  void reads_throw_and_streams_wait_until_the_table_has_loaded() {
+    var changes = next(view.subscribe());
+    assertThrows(IllegalStateException.class, () -> view.get("tea"));
+    assertThrows(IllegalStateException.class, view::snapshot);
+    assertFalse(changes.isDone());
+
+    view.replace(Map.of());
+
+    assertEquals(Optional.empty(), view.get("tea"));
+    assertEquals(Map.of(), view.snapshot());
+  }
+
+  @Test
+  void a_stream_emits_the_changes_before_an_unreadable_record_and_fails_unless_it_was_replaced() {
+    view.replace(Map.of());
+    var fast = view.subscribe();
+    var slow = view.subscribe();
+    var badKey = new UnreadableRecord.Key(ByteBuffer.allocate(1));
+    view.applyChanges(Map.of("tea", "1"));
+    view.applyChanges(Map.of("milk", new UnreadableRecord(RecordPart.VALUE, 0, 1, "Failure")));
+    view.applyChanges(Map.of(badKey, new UnreadableRecord(RecordPart.KEY, 0, 2, "Failure")));
+
+    assertEquals(List.of(new TableChange<>("tea", "1")), next(fast).join().orElseThrow());
+    assertTrue(next(fast).isCompletedExceptionally());
+
+    view.applyChanges(Map.of("milk", "2"));
+    view.applyChanges(singletonMap(badKey, null));
+    assertEquals(
+        List.of(new TableChange<>("tea", "1"), new TableChange<>("milk", "2")),
+        next(slow).join().orElseThrow());
   }
 }
