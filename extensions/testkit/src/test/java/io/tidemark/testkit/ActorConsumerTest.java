@@ -31,6 +31,7 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.Serializer;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +41,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class ActorConsumerTest {
@@ -197,18 +199,95 @@ class ActorConsumerTest {
     return ((ActorRefWithCell) Adapter.toClassic(actor)).underlying().hasMessages();
   }
 
-  @Test
-  void an_actor_that_is_restarted_inside_of_the_consumer_fails_instead_of_skipping_records() {
-    write("a", "b");
+  private static Behavior<Object> supervised(
+      Behavior<Object> behavior, SupervisorStrategy strategy) {
     // A supervisor for all Throwables would replace the one that stops a top-level actor.
-    Behavior<Object> restarting =
-        Behaviors.supervise(forwarding()).onFailure(Exception.class, SupervisorStrategy.restart());
-    ActorRef<Object> actor = spawn(consuming(StartPosition.BEGINNING, restarting));
+    return Behaviors.supervise(behavior).onFailure(Exception.class, strategy);
+  }
+
+  static List<SupervisorStrategy> restarts() {
+    Duration backoff = Duration.ofMillis(1);
+    return List.of(
+        SupervisorStrategy.restart(),
+        SupervisorStrategy.restart().withStopChildren(false),
+        SupervisorStrategy.restartWithBackoff(backoff, backoff, 0).withStopChildren(false));
+  }
+
+  @ParameterizedTest
+  @MethodSource("restarts")
+  void an_actor_that_is_restarted_inside_of_the_consumer_fails_instead_of_skipping_records(
+      SupervisorStrategy restart) {
+    write("a", "b");
+    ActorRef<Object> actor =
+        spawn(consuming(StartPosition.BEGINNING, supervised(forwarding(), restart)));
+    Received<?, ?> first = expectRecord("a");
+
+    actor.tell(
+        (Runnable)
+            () -> {
+              first.requestNext();
+              fail();
+            });
+    actor.tell("a query that the empty state must not answer");
+
+    probe.expectTerminated(actor);
+  }
+
+  @Test
+  void
+      a_supervisor_that_the_actor_adds_later_is_noticed_and_an_outer_one_starts_from_the_beginning() {
+    write("a");
+    Behavior<Object> supervisedLater =
+        Behaviors.receiveMessage(
+            first -> {
+              probe.ref().tell(first);
+              return supervised(forwarding(), SupervisorStrategy.restart().withStopChildren(false));
+            });
+    ActorRef<Object> actor =
+        spawn(
+            Behaviors.supervise(consuming(StartPosition.BEGINNING, supervisedLater))
+                .onFailure(IllegalStateException.class, SupervisorStrategy.restart()));
     expectRecord("a");
 
     actor.tell((Runnable) ActorConsumerTest::fail);
 
+    take("a");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void a_resumed_actor_continues_if_it_has_requested_the_next_record_and_otherwise_ends(
+      boolean isInside) {
+    write("a");
+    SupervisorStrategy resume = SupervisorStrategy.resume();
+    ActorRef<Object> actor =
+        spawn(
+            isInside
+                ? consuming(StartPosition.BEGINNING, supervised(forwarding(), resume))
+                : supervised(consuming(StartPosition.BEGINNING, forwarding()), resume));
+    take("a");
+    probe.expectMessage(new CaughtUp<>());
+
+    actor.tell((Runnable) ActorConsumerTest::fail);
+    write("b");
+    expectRecord("b");
+
+    actor.tell((Runnable) ActorConsumerTest::fail);
     probe.expectTerminated(actor);
+  }
+
+  @Test
+  void an_actor_is_stopped_if_its_supervisor_resumes_it_after_consuming_has_failed() {
+    write("five");
+    var numbers =
+        ConsumerSettings.create(client, Deserializer.string(), Deserializer.json(Long.class));
+    var consuming =
+        ActorConsumer.consume(
+            numbers, partition, StartPosition.BEGINNING, event -> event, forwarding());
+    var loading = ActorConsumer.load(numbers, partition, values -> forwarding());
+
+    probe.expectTerminated(spawn(supervised(consuming, SupervisorStrategy.resume())));
+    probe.expectTerminated(spawn(supervised(loading, SupervisorStrategy.resume())));
   }
 
   @Test

@@ -27,7 +27,9 @@ import java.util.function.Function;
  * predecessor. Put {@code Behaviors.supervise} around them, and around the creation of the actor's
  * state, so that a restart begins again with both. An actor that is restarted inside of {@link
  * #consume} would continue without its state. It fails with an {@code IllegalStateException}
- * instead, unless the strategy keeps its children.
+ * instead. So does an actor that is resumed after an exception before it has called {@link
+ * PartitionEvent.Received#requestNext}, because it might never get another record. If a supervisor
+ * further out resumes an actor that cannot consume any more, the actor is stopped.
  *
  * <p>They follow the partition's leader, and wait through outages of any length. If the partition
  * cannot be read, the actor fails with the exception. That is a {@link ReadException} if the topic

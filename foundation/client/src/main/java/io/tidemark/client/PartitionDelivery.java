@@ -79,7 +79,12 @@ final class PartitionDelivery<K, V> {
     CompletableFuture<Done> requested = new CompletableFuture<>();
     demand = requested;
     position = record.nextPosition();
-    send(new PartitionEvent.Received<>(record, () -> requested.complete(Done.done())));
+    incarnation.send(
+        () -> {
+          incarnation.awaitRequest(requested);
+          return toMessage.apply(
+              new PartitionEvent.Received<>(record, () -> requested.complete(Done.done())));
+        });
     return requested;
   }
 

@@ -17,9 +17,11 @@ import akka.stream.AbruptStageTerminationException;
 import akka.stream.KillSwitches;
 import akka.stream.SharedKillSwitch;
 import akka.stream.javadsl.Source;
+import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
+import io.tidemark.internal.text.EscapingLogger;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
@@ -33,14 +35,22 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: once the incarnation has failed or stopped, no message of {@link #send} reaches the
  * actor, even if it is already in the mailbox. Akka runs the function of {@code pipeToSelf} in the
  * actor, just before it would deliver the result, and drops a result of null.
+ *
+ * <p>The incarnation also fails the actor if a supervisor would let it live on with a state that
+ * does not fit its position, or without further records: after a restart further inside, or after
+ * {@code resume} while the actor holds a record.
  */
 public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> {
   /** Carries an exception from the function of {@code pipeToSelf} to this interceptor. */
   private static final class ConsumerFailure extends RuntimeException {
+    /** An actor has several of these interceptors if it nests the methods of ActorConsumer. */
+    private final transient ActorIncarnation owner;
+
     private final RuntimeException reason;
 
-    ConsumerFailure(RuntimeException reason) {
+    ConsumerFailure(ActorIncarnation owner, RuntimeException reason) {
       super(reason);
+      this.owner = owner;
       this.reason = reason;
     }
   }
@@ -49,12 +59,21 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
   private final SharedKillSwitch killSwitch = KillSwitches.shared("tidemark-actor-consumer");
 
   /**
-   * A child that does nothing. A supervisor further inside hides a restart from this interceptor,
-   * but stops all children before it.
+   * A child that does nothing. By default, a supervisor stops all children before a restart, which
+   * reveals even a supervisor that {@link #failures} cannot get below.
    */
   private final ActorRef<Void> restartDetector;
 
+  private final FailureObserver failures = new FailureObserver();
   private volatile boolean hasEnded;
+
+  /** Completes when the actor asks for the record after the last one that it has received. */
+  private CompletableFuture<Done> nextRequest = CompletableFuture.completedFuture(Done.done());
+
+  /** Why the actor must not handle another message, or null while it may. */
+  private @Nullable RuntimeException fatalFailure;
+
+  private boolean hasThrownFatalFailure;
 
   private ActorIncarnation(ActorContext<Object> context) {
     super(Object.class);
@@ -95,12 +114,20 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
     }
   }
 
-  private static @Nullable Object create(Supplier<?> createMessage) {
+  private @Nullable Object create(Supplier<?> createMessage) {
     try {
       return createMessage.get();
     } catch (RuntimeException e) {
-      throw new ConsumerFailure(e);
+      throw new ConsumerFailure(this, e);
     }
+  }
+
+  /**
+   * Notes that the actor is about to receive a record, and gets no other before it has completed
+   * this future. Only the actor may call this.
+   */
+  public void awaitRequest(CompletableFuture<Done> request) {
+    nextRequest = request;
   }
 
   /** Fails the actor, unless the shutdown of the actor system has caused the failure. */
@@ -133,7 +160,7 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
     try {
       Behavior<Object> started = target.start(actor);
       isRunning = Behavior.isAlive(started);
-      return started;
+      return failures.insertInto(started);
     } finally {
       // A behavior that has never started gets no signal.
       if (!isRunning) {
@@ -145,7 +172,9 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
   @Override
   public Behavior<Object> aroundReceive(
       TypedActorContext<Object> actor, Object message, ReceiveTarget<Object> target) {
-    return target.apply(actor, message);
+    return fatalFailure == null
+        ? observe(() -> target.apply(actor, message))
+        : throwOrStop(fatalFailure);
   }
 
   @Override
@@ -153,16 +182,90 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
       TypedActorContext<Object> actor, Signal signal, SignalTarget<Object> target) {
     if (signal instanceof PreRestart || signal instanceof PostStop) {
       end();
-    } else if (signal instanceof MessageAdaptionFailure adaption
-        && adaption.exception() instanceof ConsumerFailure failure) {
-      // A behavior from Akka's builder would ignore this signal, and live on without its records.
-      throw failure.reason;
-    } else if (signal instanceof Terminated child && child.getRef().equals(restartDetector)) {
-      throw new IllegalStateException(
-          "The actor was restarted inside of ActorConsumer.consume, or has stopped all its"
-              + " children, so it may have lost the state that belongs to its position. Put"
-              + " Behaviors.supervise around the call of ActorConsumer");
+      return target.apply(actor, signal);
     }
-    return target.apply(actor, signal);
+    if (fatalFailure != null) {
+      return throwOrStop(fatalFailure);
+    }
+    if (signal instanceof MessageAdaptionFailure adaption
+        && adaption.exception() instanceof ConsumerFailure failure
+        && equals(failure.owner)) {
+      // A behavior from Akka's builder would ignore this signal, and live on without its records.
+      return throwOrStop(failure.reason);
+    }
+    if (signal instanceof Terminated child && child.getRef().equals(restartDetector)) {
+      return throwOrStop(restartedException(/* cause= */ null));
+    }
+    return observe(() -> target.apply(actor, signal));
+  }
+
+  /** Lets the actor handle a message or a signal, and checks what became of an exception. */
+  private Behavior<Object> observe(Supplier<Behavior<Object>> handle) {
+    if (hasEnded) {
+      return handle.get();
+    }
+    Behavior<Object> next;
+    try {
+      next = handle.get();
+    } catch (Throwable e) {
+      // A supervisor further out decides. Unless it resumes the actor, it ends this incarnation.
+      failures.pollFailure();
+      failIfRecordIsHeld(e);
+      throw e;
+    }
+    Throwable supervised = failures.pollFailure();
+    if (supervised != null && next.equals(Behaviors.same())) {
+      failIfRecordIsHeld(supervised);
+    } else if (supervised != null && Behavior.isAlive(next)) {
+      failAtNextMessage(restartedException(supervised));
+    }
+    return failures.insertInto(next);
+  }
+
+  /** Fails a resumed actor that has not asked for the next record, because it may never do so. */
+  private void failIfRecordIsHeld(Throwable cause) {
+    if (!nextRequest.isDone()) {
+      failAtNextMessage(
+          new IllegalStateException(
+              "The actor was resumed after an exception before it had called requestNext, so it"
+                  + " might wait for its next record forever. Call requestNext before anything that"
+                  + " can throw, or supervise the call of ActorConsumer with a restart",
+              cause));
+    }
+  }
+
+  private static IllegalStateException restartedException(@Nullable Throwable cause) {
+    return new IllegalStateException(
+        "The actor was restarted inside of ActorConsumer.consume, or has stopped all its"
+            + " children, so it may have lost the state that belongs to its position. Put"
+            + " Behaviors.supervise around the call of ActorConsumer",
+        cause);
+  }
+
+  /** Makes the actor's next message fail, and sends one in case no other arrives. */
+  private void failAtNextMessage(RuntimeException failure) {
+    fatalFailure = failure;
+    send(
+        () -> {
+          throw failure;
+        });
+  }
+
+  /**
+   * Throws a failure after which the actor cannot consume. If it was thrown before, a supervisor
+   * has resumed the actor, which is stopped instead.
+   */
+  private Behavior<Object> throwOrStop(RuntimeException failure) {
+    if (hasThrownFatalFailure) {
+      EscapingLogger.of(LoggerNames.CONSUMER)
+          .error(
+              "Stopping the actor {}, because its supervisor has resumed it although it cannot consume any more: {}",
+              context.getSelf().path(),
+              failure.getMessage());
+      return Behaviors.stopped();
+    }
+    hasThrownFatalFailure = true;
+    failAtNextMessage(failure);
+    throw failure;
   }
 }
