@@ -57,7 +57,8 @@ import java.util.function.Predicate;
  *
  * <p>Every query emits an entity's events in order and skips none. A query whose name starts with
  * {@code current} includes all writes that were acknowledged before it started, and then completes.
- * The other queries keep emitting new events.
+ * The other queries keep emitting new events. In a restored or forked cluster, they wait until the
+ * operator has finished the restore.
  *
  * <p>Queries by tag and by slices also emit deleted events until compaction has removed them, but
  * never the events of an entity that was erased with {@link ReplicatedJournal#purge}. They start
@@ -137,6 +138,7 @@ public class JournalQueries
     StreamId streamId = StreamId.Kind.EVENTS.of(persistenceId);
     return sources.failOnPurge(
         streamId,
+        live,
         logEnd ->
             sources
                 .events(streamId, logEnd, fromSequenceNr, toSequenceNr, live)
@@ -313,6 +315,7 @@ public class JournalQueries
     StreamId streamId = StreamId.Kind.EVENTS.of(persistenceId);
     return sources.failOnPurge(
         streamId,
+        live,
         logEnd ->
             sources.lazySource(
                 started ->

@@ -54,7 +54,7 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
       JournalOffset.requireUsable(startOffset, filter.minSlice(), filter.maxSlice());
     }
     return new JournalSources(stores)
-        .withKnownPartitions(
+        .whenReadable(
             mode,
             () ->
                 startTime

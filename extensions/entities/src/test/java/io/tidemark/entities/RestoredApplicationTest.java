@@ -8,10 +8,25 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.AskPattern;
 import akka.actor.typed.javadsl.Behaviors;
+import akka.persistence.query.Offset;
 import akka.persistence.typed.PersistenceId;
 import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
+import akka.stream.javadsl.Sink;
+import io.tidemark.client.ActorConsumer;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.Producer;
+import io.tidemark.client.ProducerRecord;
+import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.StartPosition;
+import io.tidemark.client.Subscriptions;
+import io.tidemark.client.Table;
+import io.tidemark.client.TidemarkClient;
+import io.tidemark.client.TopicPartition;
+import io.tidemark.client.Transactional;
+import io.tidemark.cluster.Tidemark;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineRef;
 import io.tidemark.machines.MachineType;
@@ -20,10 +35,13 @@ import io.tidemark.recipes.LeaderElection;
 import io.tidemark.recipes.Locks;
 import io.tidemark.recipes.Schedule;
 import io.tidemark.recipes.ScheduledJob;
+import io.tidemark.serialization.Deserializer;
+import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -93,7 +111,7 @@ class RestoredApplicationTest {
 
   @Test
   void
-      the_first_request_sees_restored_data_and_timers_jobs_and_elections_pause_until_the_restore_is_finished()
+      the_first_request_sees_restored_data_and_timers_jobs_elections_consumers_and_live_queries_pause_until_the_restore_is_finished()
           throws Exception {
     TidemarkTestKit site =
         TidemarkTestKit.singleNode()
@@ -103,6 +121,10 @@ class RestoredApplicationTest {
             .withSettings("tidemark.backup.url = \"%s\"".formatted(store.toUri()));
     try (TidemarkTestKit old = site.start()) {
       await(deposit(old.node(1), 100));
+      old.createTopic("orders", 1);
+      var producing =
+          ProducerSettings.create(old.client(), Serializer.string(), Serializer.string());
+      await(Producer.create(producing).send(new ProducerRecord<>("orders", "anna", "tea")));
       await(Locks.get(old.node(1)).acquire("importer", TIME_TO_LIVE).granted());
       await(old.client().admin().backups().take(progress -> {}));
     }
@@ -114,6 +136,9 @@ class RestoredApplicationTest {
       MachineRef<Boolean> alarm = Machines.get(next.node(1)).init(ALARM).refFor("morning");
       await(alarm.ask(new Arm()));
       assertEquals(101, await(firstReply));
+      TidemarkClient outside = TidemarkClient.connect(next.node(1), next.addresses());
+      startConsumers("outside", outside, next.node(1));
+      assertDataIsReadable(outside, next.node(1));
       // The lock of the lost cluster expires first, so the other work has had time to begin.
       var lock = Locks.get(next.node(1)).acquire("importer", TIME_TO_LIVE);
       await(lock.granted());
@@ -125,12 +150,19 @@ class RestoredApplicationTest {
 
       Awaitility.await()
           .atMost(PATIENCE)
-          .until(() -> worked.size() == 2 && await(alarm.ask(new HasRung())));
+          .until(() -> worked.size() == 13 && await(alarm.ask(new HasRung())));
     }
   }
 
   private void startApplication(ActorSystem<Void> node) {
     firstReply = deposit(node, 1);
+    startConsumers("inside", Tidemark.get(node).client(), node);
+    JournalQueries queries = JournalQueries.get(node);
+    queries
+        .eventsBySlices("Account", 0, 1023, Offset.noOffset())
+        .runForeach(_ -> worked.add("by slices"), node);
+    queries.eventsByPersistenceId("Account|anna", 1, 9).runForeach(_ -> worked.add("by ID"), node);
+    queries.persistenceIds().runForeach(_ -> worked.add("IDs"), node);
     ScheduledJob.start(
         Locks.get(node),
         "report",
@@ -144,6 +176,42 @@ class RestoredApplicationTest {
           worked.add("leader");
           return Behaviors.ignore();
         });
+  }
+
+  private static ConsumerSettings<String, String> consuming(TidemarkClient client) {
+    return ConsumerSettings.create(client, Deserializer.string(), Deserializer.string());
+  }
+
+  private void startConsumers(String name, TidemarkClient client, ActorSystem<Void> node) {
+    var settings = consuming(client);
+    var partition = new TopicPartition("orders", 0);
+    Consumer.committableSource(settings.withGroupId(name), Subscriptions.topics("orders"))
+        .runForeach(_ -> worked.add(name + " group"), node);
+    Transactional.source(settings.withGroupId(name + "-once"), Subscriptions.topics("orders"))
+        .runForeach(_ -> worked.add(name + " exactly once"), node);
+    Consumer.plainSource(settings, Subscriptions.assignmentFromEarliest(partition))
+        .runForeach(_ -> worked.add(name + " assignment"), node);
+    node.systemActorOf(
+        ActorConsumer.consume(
+            settings,
+            partition,
+            StartPosition.BEGINNING,
+            _ -> worked.add(name + " actor"),
+            Behaviors.ignore()),
+        name,
+        Props.empty());
+  }
+
+  private static void assertDataIsReadable(TidemarkClient client, ActorSystem<Void> node)
+      throws Exception {
+    try (var table = Table.of(consuming(client), "orders")) {
+      await(table.caughtUp());
+      assertEquals(Map.of("anna", "tea"), table.snapshot());
+    }
+    assertEquals(1, await(await(client.reader("orders", 0)).latest()));
+    var events =
+        JournalQueries.get(node).currentEventsBySlices("Account", 0, 1023, Offset.noOffset());
+    assertEquals(2, await(events.runWith(Sink.seq(), node)).size());
   }
 
   private static CompletionStage<Integer> deposit(ActorSystem<Void> node, int cents) {

@@ -168,6 +168,7 @@ class RestoreUnderFaultsTest {
                 .backups()
                 .restore(
                     RestoreOptions.from(store.toString()).at(moments.get(i).time()), it -> {}));
+        await(target.client().admin().backups().finishRestore());
         copy(target);
 
         List<Integer> expected = copies.get(i);

@@ -94,6 +94,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private final String topic;
   private final int partition;
   private final @Nullable UUID requiredTopicId;
+  private final boolean pausesDuringRestore;
   private final ClusterNodes nodes;
   private final ReaderCore core;
 
@@ -118,6 +119,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     this.topic = setup.topic();
     this.partition = setup.partition();
     this.requiredTopicId = setup.source().requiredTopicId();
+    this.pausesDuringRestore = setup.source().pausesDuringRestore();
     this.nodes = setup.nodes();
     this.terminated = setup.terminated();
     this.core = new ReaderCore(partition, setup.source().fixedBrokerId(), setup.source().rack());
@@ -135,11 +137,21 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
    * @param fixedBrokerId the broker to read from; −1 for the leader or the replica that it proposes
    * @param rack the reader's rack; empty to read only from the leader
    * @param requiredTopicId the ID of the topic to read; null for whichever has the name
+   * @param pausesDuringRestore whether requests wait until the cluster's restore is finished
    */
   record Source(
-      int fixedBrokerId, String rack, IsolationLevel isolation, @Nullable UUID requiredTopicId) {
+      int fixedBrokerId,
+      String rack,
+      IsolationLevel isolation,
+      @Nullable UUID requiredTopicId,
+      boolean pausesDuringRestore) {
     Source(int fixedBrokerId, String rack, IsolationLevel isolation) {
-      this(fixedBrokerId, rack, isolation, null);
+      this(
+          fixedBrokerId,
+          rack,
+          isolation,
+          /* requiredTopicId= */ null,
+          /* pausesDuringRestore= */ false);
     }
   }
 
@@ -226,6 +238,10 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
         || metadata.partitions().size() <= partition
         || (requiredTopicId != null && !requiredTopicId.equals(describedId))) {
       return execute(core.handleMetadata(null, null, now()));
+    }
+    if (pausesDuringRestore && metadata.pausesSideEffects()) {
+      core.awaitRestore(now());
+      return this;
     }
     topicId = describedId;
     return execute(core.handleMetadata(topicId, metadata.partitions().get(partition), now()));

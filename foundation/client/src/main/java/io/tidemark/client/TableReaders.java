@@ -8,7 +8,6 @@ import io.tidemark.client.internal.KeyValueSerialization;
 import io.tidemark.client.internal.core.consumer.TableRows.Fetch;
 import io.tidemark.client.internal.core.consumer.TableRows.Log;
 import io.tidemark.client.internal.core.consumer.TableRows.Row;
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.RecordPart;
@@ -61,11 +60,7 @@ final class TableReaders<K, V> {
   private CompletionStage<PartitionReader> openReader(UUID topicId, int partition) {
     return settings
         .client()
-        .retryingReader(
-            new TopicPartition(topic, partition),
-            topicId,
-            settings.validated().rack(),
-            IsolationLevel.READ_COMMITTED);
+        .tableReader(new TopicPartition(topic, partition), topicId, settings.validated().rack());
   }
 
   /**

@@ -263,13 +263,25 @@ public final class TidemarkClient {
   }
 
   /**
-   * Creates a reader whose requests have no timeout, so that a stream continues after any outage.
+   * Creates a reader for a consumer. Its requests have no timeout, so that a stream continues after
+   * any outage. They also wait until a restore is finished, because the original cluster's
+   * consumers may be processing the same records.
    *
    * @param topicId the ID that the topic must have, or null to read any topic of that name
    */
   CompletionStage<PartitionReader> retryingReader(
       TopicPartition partition, @Nullable UUID topicId, String rack, IsolationLevel isolation) {
-    ReaderActor.Source source = new ReaderActor.Source(-1, rack, isolation, topicId);
+    var source =
+        new ReaderActor.Source(-1, rack, isolation, topicId, /* pausesDuringRestore= */ true);
+    return readers.open(partition.topic(), partition.partition(), source, null);
+  }
+
+  /** Like {@link #retryingReader}, but for a table, which also works during a restore drill. */
+  CompletionStage<PartitionReader> tableReader(
+      TopicPartition partition, UUID topicId, String rack) {
+    var source =
+        new ReaderActor.Source(
+            -1, rack, IsolationLevel.READ_COMMITTED, topicId, /* pausesDuringRestore= */ false);
     return readers.open(partition.topic(), partition.partition(), source, null);
   }
 

@@ -112,6 +112,7 @@ final class BrokerMetadataCache {
         brokers,
         unfenced,
         controllerId,
-        image.nextOffset());
+        image.nextOffset(),
+        image.backups().pausesSideEffects());
   }
 }

@@ -166,7 +166,8 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
         addresses,
         description.unfenced(),
         description.controllerId(),
-        description.metadataOffset());
+        description.metadataOffset(),
+        description.pausesSideEffects());
   }
 
   /**

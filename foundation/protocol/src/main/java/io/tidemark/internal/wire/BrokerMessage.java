@@ -9,6 +9,7 @@ import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.protocol.metadata.MetadataOffsets;
 import io.tidemark.internal.protocol.metadata.PartitionState;
+import io.tidemark.internal.version.SinceFeatureLevel;
 import io.tidemark.internal.wire.ReplicaMessage.ControllerAnswered;
 import java.util.List;
 import java.util.Map;
@@ -49,6 +50,8 @@ public sealed interface BrokerMessage {
    * @param metadataOffset how much of the metadata log this response reflects, by which a client
    *     orders the responses of different brokers; {@link MetadataOffsets#NONE} if the broker is
    *     not ready
+   * @param pausesSideEffects whether consumers must wait, because the cluster was restored or
+   *     forked and the operator has not finished that yet
    */
   @ControlMessage.Name("topic-described")
   record TopicDescribed(
@@ -60,8 +63,33 @@ public sealed interface BrokerMessage {
       Map<Integer, String> brokers,
       List<Integer> unfenced,
       int controllerId,
-      long metadataOffset)
+      long metadataOffset,
+      @SinceFeatureLevel(value = 2, ignorable = true) boolean pausesSideEffects)
       implements ControlMessage, DeadLetterSuppression {
+
+    /** Creates the response of a cluster whose side effects are not paused. */
+    public TopicDescribed(
+        ErrorCode error,
+        @Nullable String topic,
+        @Nullable UUID topicId,
+        int maxBatchBytes,
+        List<PartitionState> partitions,
+        Map<Integer, String> brokers,
+        List<Integer> unfenced,
+        int controllerId,
+        long metadataOffset) {
+      this(
+          error,
+          topic,
+          topicId,
+          maxBatchBytes,
+          partitions,
+          brokers,
+          unfenced,
+          controllerId,
+          metadataOffset,
+          /* pausesSideEffects= */ false);
+    }
 
     /** Explains an {@link #error} that a retry cannot remove, and says what to do. */
     public String explainError() {

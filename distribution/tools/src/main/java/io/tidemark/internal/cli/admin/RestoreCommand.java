@@ -69,7 +69,7 @@ public final class RestoreCommand implements Callable<Integer> {
   @Option(
       names = "--finish",
       description =
-          "Confirms a restore or a fork, and resumes timers, jobs, leader elections, retention and compaction.")
+          "Confirms a restore or a fork, and resumes consumers, timers, jobs, leader elections, retention and compaction.")
   private boolean finish;
 
   @Option(
@@ -136,7 +136,7 @@ public final class RestoreCommand implements Callable<Integer> {
                 : "topic '%s' under the name '%s',".formatted(topic, newTopicName),
             backup.time(),
             topic.isEmpty()
-                ? "Timers, jobs, leader elections, retention and compaction are paused."
+                ? "Consumers, timers, jobs, leader elections, retention and compaction are paused."
                 : "Retention and compaction of this topic are paused.",
             topic.isEmpty()
                 ? "Check the data, make sure that the original cluster is shut down"

@@ -231,7 +231,7 @@ public final class RestoreOrchestrator {
     if (!hasRemindedToFinish && !state().running() && port.image().backups().origin().paused()) {
       hasRemindedToFinish = true;
       port.logWarning(
-          "This cluster was restored or forked, so its timers, jobs and leader elections are paused. To resume them, check the data, make sure that the original cluster cannot do the same work, and run 'tidemark restore --finish'");
+          "This cluster was restored or forked, so its consumers, timers, jobs and leader elections are paused. To resume them, check the data, make sure that the original cluster cannot do the same work, and run 'tidemark restore --finish'");
     }
   }
 

@@ -63,20 +63,27 @@ public final class JournalSources {
   }
 
   /**
-   * Builds a source that depends on the journal's number of partitions. It is deferred only while
-   * that number is unknown, because a deferred source costs time for each element.
+   * Builds the source of a query once the journal's number of partitions is known. A live query
+   * also waits until a restore is finished, because the original cluster's readers may be handling
+   * the same events. The source is deferred only if it has to wait, which costs time for each
+   * element.
    */
-  public <T> Source<T, NotUsed> withKnownPartitions(
-      QueryMode mode, Supplier<Source<T, NotUsed>> source) {
-    if (stores.isPartitionCountKnown()) {
-      return source.get();
-    }
+  public <T> Source<T, NotUsed> whenReadable(QueryMode mode, Supplier<Source<T, NotUsed>> source) {
     if (mode == QueryMode.CURRENT) {
-      return lazySource(_ -> CompletableFuture.completedFuture(source.get()));
+      return stores.isPartitionCountKnown()
+          ? source.get()
+          : lazySource(_ -> CompletableFuture.completedFuture(source.get()));
+    }
+    if (stores.isPartitionCountKnown() && stores.areSideEffectsAllowed()) {
+      return source.get();
     }
     // A live query must not fail just because it starts during an outage.
     return Source.lazyCompletionStageSource(
-            () -> stores.awaitPartitionCount().thenApply(_ -> source.get()))
+            () ->
+                stores
+                    .awaitPartitionCount()
+                    .thenCompose(_ -> stores.whenSideEffectsAllowed())
+                    .thenApply(_ -> source.get()))
         .mapMaterializedValue(_ -> NotUsed.getInstance());
   }
 
@@ -85,6 +92,14 @@ public final class JournalSources {
    *
    * @param query builds the query from the log's end position, once for each materialization
    */
+  public <T> Source<T, NotUsed> failOnPurge(
+      StreamId id, boolean live, Function<LogPosition, Source<T, NotUsed>> query) {
+    return live
+        ? whenReadable(QueryMode.LIVE, () -> failOnPurge(id, query))
+        : failOnPurge(id, query);
+  }
+
+  /** Like {@link #failOnPurge(StreamId, boolean, Function)}, for a query that is not live. */
   public <T> Source<T, NotUsed> failOnPurge(
       StreamId id, Function<LogPosition, Source<T, NotUsed>> query) {
     SharedJournalReader reader = SharedJournalReader.of(stores);

@@ -75,7 +75,7 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
   }
 
   private Source<ScannedRecord, NotUsed> scanWithoutPayloads(QueryMode mode) {
-    return new JournalSources(stores).withKnownPartitions(mode, () -> scanAllPartitions(mode));
+    return new JournalSources(stores).whenReadable(mode, () -> scanAllPartitions(mode));
   }
 
   private Source<ScannedRecord, NotUsed> scanAllPartitions(QueryMode mode) {

@@ -37,6 +37,14 @@ public final class GroupCoordinatorGateway {
 
   public void send(
       Caller caller, GroupRequest request, Duration timeout, Consumer<GroupResponse> onResponse) {
+    if (asksForPartitions(request) && broker.image().backups().pausesSideEffects()) {
+      // The original cluster's consumers may be processing the same records. Clients retry this.
+      onResponse.accept(
+          request.errorResponse(
+              ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
+              "consumer groups are paused until the restore is finished"));
+      return;
+    }
     // Completing this future cancels its timeout, which would otherwise keep the request in memory.
     CompletableFuture<GroupResponse> firstResponse = new CompletableFuture<>();
     firstResponse
@@ -52,6 +60,11 @@ public final class GroupCoordinatorGateway {
         request.errorResponse(ErrorCode.NOT_COORDINATOR, "the coordinator does not answer"),
         timeout.toMillis(),
         TimeUnit.MILLISECONDS);
+  }
+
+  private static boolean asksForPartitions(GroupRequest request) {
+    return request instanceof GroupRequest.JoinGroup
+        || request instanceof GroupRequest.ConsumerHeartbeat;
   }
 
   public CompletableFuture<GroupResponse> send(Caller caller, GroupRequest request) {

@@ -118,7 +118,7 @@ final class ClusterDiagnosis {
     } else if (view.image().backups().pausesSideEffects()) {
       problems.add(
           Kind.RESTORE_UNFINISHED.of(
-              "Timers, jobs%s are paused until you confirm this restored or forked cluster.",
+              "Consumers, timers, jobs%s are paused until you confirm this restored or forked cluster.",
               view.image().backups().restoredTopics().isEmpty()
                   ? " and elections"
                   : ", elections, retention and compaction"));

@@ -126,6 +126,9 @@ public final class ReaderCore {
   /** Whether any broker has responded to a metadata request. */
   private boolean hasReceivedMetadata;
 
+  /** Whether the latest metadata has told this reader to wait for the end of a restore. */
+  private boolean awaitsRestore;
+
   /** The last error after which the current request was retried. */
   private ErrorCode lastError = ErrorCode.NONE;
 
@@ -340,6 +343,7 @@ public final class ReaderCore {
   public List<ReaderEffect> handleMetadata(
       @Nullable UUID newTopicId, @Nullable PartitionState newState, long now) {
     List<ReaderEffect> effects = new ArrayList<>();
+    awaitsRestore = false;
     hasReceivedMetadata = true;
     isMetadataOutdated = false;
     hasMetadataSinceRequestStart = true;
@@ -375,6 +379,18 @@ public final class ReaderCore {
       maybeSend(now, effects);
     }
     return effects;
+  }
+
+  /**
+   * Takes the place of {@link #handleMetadata} for a consumer while a restore is not finished. The
+   * reader forgets the partition's replicas, so it only asks for metadata until it gets them again.
+   */
+  public void awaitRestore(long now) {
+    awaitsRestore = true;
+    state = null;
+    missingSince = -1;
+    preferredReplica = -1;
+    retryState.complete(now);
   }
 
   /** Handles a replica's response. Responses to earlier requests are ignored. */
@@ -574,6 +590,11 @@ public final class ReaderCore {
    * timeout errors.
    */
   public ReaderEffect.ReadError lastFailure() {
+    if (awaitsRestore) {
+      return new ReaderEffect.ReadError(
+          ErrorCode.RESTORING,
+          "consumers are paused in a restored or forked cluster; unless this is a drill, make sure that the original cluster is shut down, and run bin/tidemark restore --finish");
+    }
     if (!hasReceivedMetadata || awaitsNewerMetadata()) {
       return new ReaderEffect.ReadError(
           ErrorCode.REQUEST_TIMED_OUT,
