@@ -143,8 +143,7 @@ class DispatchTest {
               "EventReplay JournalRecord",
               "they neither give nor delete events",
               "LargeValuePart SnapshotPart SnapshotRange State"),
-          new Exemption(
-              "ScannedRecord JournalRecord", "they have no tags", "EventsDeleted SnapshotRange"),
+          new Exemption("ScannedRecord JournalRecord", "it has no tags", "SnapshotRange"),
           new Exemption(
               "ControllerReplicaCore QuorumEffect",
               "QuorumMessageFilter sends the others",

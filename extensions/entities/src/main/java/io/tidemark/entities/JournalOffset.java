@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An offset is valid only for the journal that produced it. If a restore to an earlier point in
  * time has removed events that the query had already emitted, every query from this offset fails
- * with a {@code JournalException}.
+ * with a {@code JournalException}. So does a query from this offset if compaction has removed
+ * deleted events that follow it.
  */
 @ApiMayChange
 public final class JournalOffset extends Offset {
@@ -77,6 +78,15 @@ public final class JournalOffset extends Offset {
    */
   JournalOffset withPosition(int partition, LogPosition nextPosition, int emittedElements) {
     return new JournalOffset(position.withPosition(partition, nextPosition, emittedElements));
+  }
+
+  /** Returns, by partition, which deleted events were gone before the query's reader began. */
+  Map<Integer, Long> baselines() {
+    return position.baselines();
+  }
+
+  JournalOffset withBaselines(Map<Integer, Long> baselines) {
+    return new JournalOffset(position.withBaselines(baselines));
   }
 
   byte[] toBytes() {

@@ -30,7 +30,6 @@ import io.tidemark.entities.internal.query.FromSnapshotsQuery;
 import io.tidemark.entities.internal.query.JournalSources;
 import io.tidemark.entities.internal.query.PersistenceIdSources;
 import io.tidemark.entities.internal.reader.QueryMode;
-import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.entityjournal.IndexKey;
@@ -66,6 +65,11 @@ import java.util.function.Predicate;
  * Offset.timestamp}. They throw an {@link IllegalArgumentException} for other kinds of offset, for
  * a {@code TimestampOffset} that another plugin has emitted, and for an offset that does not cover
  * all requested slices.
+ *
+ * <p>A query that resumes, from a {@link JournalOffset} or from a sequence number above 1, fails
+ * with a {@code JournalException} that has the code {@code EVENTS_DELETED} if it would miss deleted
+ * events. So does a live query that falls so far behind. Events that were gone before the reader
+ * first started do not count, and neither do those of purged entities.
  */
 @ApiMayChange
 public class JournalQueries
@@ -129,7 +133,8 @@ public class JournalQueries
 
   /**
    * Emits one entity's events in an inclusive range of sequence numbers, and fails if the entity is
-   * purged meanwhile.
+   * purged meanwhile. A query that starts after event 1 also fails if requested events were
+   * deleted.
    *
    * @param live whether to wait for events that have not been written yet
    */
@@ -139,10 +144,13 @@ public class JournalQueries
     return sources.failOnPurge(
         streamId,
         live,
-        logEnd ->
-            sources
-                .events(streamId, logEnd, fromSequenceNr, toSequenceNr, live)
-                .mapConcat(it -> envelopes.<E>withSequenceOffset(streamId, it)));
+        logEnd -> {
+          var events =
+              fromSequenceNr > 1
+                  ? sources.eventsWithoutGap(streamId, logEnd, fromSequenceNr, toSequenceNr, live)
+                  : sources.events(streamId, logEnd, fromSequenceNr, toSequenceNr, live);
+          return events.mapConcat(it -> envelopes.<E>withSequenceOffset(streamId, it));
+        });
   }
 
   @Override
@@ -192,13 +200,13 @@ public class JournalQueries
    */
   private <E> Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed> queryEvents(
       ScanFilter filter, Offset offset, QueryMode mode, Predicate<StoredEvent> matches) {
-    SharedJournalReader reader = SharedJournalReader.of(stores);
+    boolean resumes = offset instanceof JournalOffset;
     return new OffsetQuery(stores, filter, offset, mode)
         .source(
             () ->
                 scanResult ->
-                    reader
-                        .loadEvents(scanResult.record())
+                    sources
+                        .loadEvents(scanResult, resumes)
                         .thenApply(
                             events ->
                                 events.stream()
@@ -331,7 +339,12 @@ public class JournalQueries
                               var laterEvents =
                                   sources
                                       .eventsAfterSnapshot(
-                                          streamId, logEnd, nextSequenceNr, toSequenceNr, live)
+                                          streamId,
+                                          logEnd,
+                                          nextSequenceNr,
+                                          toSequenceNr,
+                                          live,
+                                          /* resumes= */ fromSequenceNr > 1)
                                       .mapConcat(
                                           stored ->
                                               envelopes.<E>withSequenceOffset(streamId, stored));
@@ -414,10 +427,17 @@ public class JournalQueries
   @Override
   public <E> CompletionStage<akka.persistence.query.typed.EventEnvelope<E>> loadEnvelope(
       String persistenceId, long sequenceNr) {
+    StreamId streamId = StreamId.Kind.EVENTS.of(persistenceId);
     String notFoundMessage = "Entity %s has no event %s".formatted(persistenceId, sequenceNr);
     return ApplicationDispatcher.pool(system)
         .deliver(
-            this.<E>queryByPersistenceId(persistenceId, sequenceNr, sequenceNr, /* live= */ false)
+            sources
+                .failOnPurge(
+                    streamId,
+                    logEnd ->
+                        sources
+                            .events(streamId, logEnd, sequenceNr, sequenceNr, /* live= */ false)
+                            .mapConcat(it -> envelopes.<E>withSequenceOffset(streamId, it)))
                 .runWith(ForeignStages.detachSink(Sink.headOption()), system)
                 .thenApply(
                     found -> found.orElseThrow(() -> new NoSuchElementException(notFoundMessage))));

@@ -5,20 +5,27 @@ import akka.persistence.query.Offset;
 import akka.persistence.query.TimestampOffset;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.query.DeletionBaselines;
 import io.tidemark.entities.internal.query.JournalSources;
+import io.tidemark.entities.internal.query.MissedEventsCheck;
 import io.tidemark.entities.internal.query.QueryStartTime;
+import io.tidemark.entities.internal.reader.PageCheck;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
+import io.tidemark.internal.entityjournal.StreamId;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -121,28 +128,54 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
 
   private <T> Source<T, NotUsed> sourceFromOffset(
       JournalOffset start, Supplier<RecordConverter<T>> converterFactory) {
+    if (filter.terms().getFirst().kind() == StreamId.Kind.STATE) {
+      // Compaction keeps the latest revision of a durable state, so no change can be missed.
+      return read(
+          start,
+          _ -> PageCheck.NONE,
+          () -> DeletionBaselines.start(stores, filter, Map.of()),
+          converterFactory);
+    }
+    Map<Integer, Long> initial = new HashMap<>(start.baselines());
+    if (!(startOffset instanceof JournalOffset)) {
+      start.startPositions().keySet().forEach(it -> initial.put(it, DeletionBaselines.UNKNOWN));
+    }
+    return read(
+        start,
+        partition ->
+            new MissedEventsCheck(
+                stores, partition, filter, mode, initial.getOrDefault(partition, 0L)),
+        () -> DeletionBaselines.start(stores, filter, initial),
+        converterFactory);
+  }
+
+  private <T> Source<T, NotUsed> read(
+      JournalOffset start,
+      IntFunction<PageCheck> newPageCheck,
+      Supplier<DeletionBaselines> baselinesFactory,
+      Supplier<RecordConverter<T>> converterFactory) {
     return SharedJournalReader.of(stores)
         .readElements(
             filter,
             start.startPositions(),
             mode,
+            newPageCheck,
             () -> {
               RecordConverter<T> converter = converterFactory.get();
+              DeletionBaselines deletions = baselinesFactory.get();
               AtomicReference<JournalOffset> position = new AtomicReference<>(start);
               return scanResult ->
                   converter
                       .convert(scanResult)
-                      .thenApply(
-                          elementFactories ->
-                              buildElements(
-                                  elementFactories,
-                                  scanResult,
-                                  position.getAndUpdate(
-                                      previous ->
-                                          previous.withPosition(
-                                              scanResult.partition(),
-                                              scanResult.nextPosition(),
-                                              0))));
+                      .thenCombine(
+                          deletions.current(),
+                          (elementFactories, baselines) -> {
+                            JournalOffset previous = position.get().withBaselines(baselines);
+                            position.set(
+                                previous.withPosition(
+                                    scanResult.partition(), scanResult.nextPosition(), 0));
+                            return buildElements(elementFactories, scanResult, previous);
+                          });
             });
   }
 

@@ -29,6 +29,8 @@ import akka.projection.jdbc.javadsl.JdbcProjection;
 import akka.serialization.SerializationExtension;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
+import io.tidemark.common.ErrorCode;
+import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.LogPosition;
 import java.nio.ByteBuffer;
@@ -36,9 +38,12 @@ import java.sql.Connection;
 import java.sql.DriverManager;
 import java.sql.SQLException;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.Set;
@@ -438,6 +443,154 @@ class JournalQueriesTest {
   }
 
   // <!-- /akka -->
+
+  private Source<akka.persistence.query.typed.EventEnvelope<Object>, NotUsed> bySlices(
+      String type, Offset offset) {
+    return queries.currentEventsBySlices(type, 0, 1023, offset);
+  }
+
+  /** Returns the offset after the query's first elements, as a projection would load it. */
+  private Offset offsetAfter(int count, String type) {
+    var offset = (JournalOffset) all(bySlices(type, Offset.noOffset())).get(count - 1).offset();
+    return JournalOffset.fromBytes(ByteBuffer.wrap(offset.toBytes()));
+  }
+
+  private void compactUntil(String type, Object... remaining) {
+    await()
+        .atMost(LONG)
+        .until(
+            () -> {
+              SharedNode.compact(SharedNode.kit);
+              return all(bySlices(type, Offset.noOffset()).map(it -> it.event()))
+                  .equals(List.of(remaining));
+            });
+  }
+
+  private static void assertMissedEvents(Source<?, ?> query, String persistenceId) {
+    // A projection would store the offset of any element that came before the failure.
+    var failure =
+        assertInstanceOf(JournalException.class, failureOf(query.runWith(Sink.head(), system)));
+    assertEquals(ErrorCode.EVENTS_DELETED, failure.error());
+    assertMessageContains(failure, persistenceId, "To go on without");
+  }
+
+  @Test
+  void a_query_that_resumes_fails_only_if_compaction_has_removed_events_that_it_would_emit() {
+    Notebook notebook = Notebook.of("Missed|1").write(tagged("a", "early"), tagged("b", "late"));
+    notebook.write(tagged("c", "late")).write("d");
+    Offset insideWrite = offsetAfter(1, "Missed");
+    Offset afterB = offsetAfter(2, "Missed");
+    Offset afterD = offsetAfter(4, "Missed");
+    Offset early = all(queries.currentEventsByTag("early", Offset.noOffset())).getLast().offset();
+    Offset late = all(queries.currentEventsByTag("late", Offset.noOffset())).getFirst().offset();
+    // The second deletion replaces the first, which event 5 links to.
+    notebook.deleteEventsTo(3).write(tagged("e", "early")).deleteEventsTo(4);
+    notebook.write("f");
+    compactUntil("Missed", "e", "f");
+
+    assertMissedEvents(bySlices("Missed", insideWrite), "Missed|1");
+    assertMissedEvents(bySlices("Missed", afterB), "Missed|1");
+    assertMissedEvents(queries.eventsBySlices("Missed", 0, 1023, afterB), "Missed|1");
+    assertMissedEvents(queries.eventsByTag("late", late), "Missed|1");
+    assertEquals(List.of("e", "f"), all(bySlices("Missed", afterD).map(it -> it.event())));
+    assertEquals(List.of("e"), events(queries.currentEventsByTag("early", early)));
+    assertEquals(2, all(bySlices("Missed", Offset.timestamp(Instant.EPOCH))).size());
+    // <!-- akka -->
+    var fromSnapshots =
+        queries.currentEventsBySlicesStartingFromSnapshots("Missed", 0, 1023, afterB, it -> it);
+    assertMissedEvents(fromSnapshots, "Missed|1");
+    notebook.storeSnapshot("a to f");
+    assertEquals(List.of("a to f"), all(fromSnapshots.map(it -> it.event())));
+    // <!-- /akka -->
+  }
+
+  @Test
+  void a_reader_resumes_past_events_that_were_gone_before_it_began_but_not_past_later_ones() {
+    // The two IDs have the same hash, and therefore the same partition.
+    Notebook.of("Rebuilt|Aa").write("a");
+    Notebook other = Notebook.of("Rebuilt|BB").write("gone").deleteEventsTo(1).write("b");
+    compactUntil("Rebuilt", "a", "b");
+    Offset afterA = offsetAfter(1, "Rebuilt");
+
+    assertEquals(List.of("b"), all(bySlices("Rebuilt", afterA).map(it -> it.event())));
+
+    other.deleteEventsTo(2);
+    compactUntil("Rebuilt", "a");
+    assertMissedEvents(bySlices("Rebuilt", afterA), "Rebuilt|BB");
+  }
+
+  @Test
+  @Tag("long")
+  void a_query_notices_missed_events_in_a_partition_that_it_has_not_read_unless_they_are_purged() {
+    Notebook.of("Unread|1").write("a");
+    Offset afterA = offsetAfter(1, "Unread");
+    assertThat(queries.sliceForPersistenceId("Unread|1") / 64)
+        .isNotEqualTo(queries.sliceForPersistenceId("Unread|x2") / 64);
+    Notebook.of("Unread|x2").write("x".repeat(1 << 20)).deleteEventsTo(1);
+    compactUntil("Unread", "a");
+    assertMissedEvents(bySlices("Unread", afterA), "Unread|x2");
+
+    result(ReplicatedJournal.get(system).purge("Unread|x2"));
+
+    assertEquals(List.of(), all(bySlices("Unread", afterA)));
+  }
+
+  @Test
+  @Tag("long")
+  void live_queries_fail_if_compaction_overtakes_them() {
+    Notebook notebook = Notebook.of("Overtaken|1").write("first");
+    var stalled =
+        Stream.<Source<?, NotUsed>>of(
+                queries.eventsBySlices("Overtaken", 0, 1023, Offset.noOffset()),
+                queries.eventsByPersistenceId("Overtaken|1", 0, Long.MAX_VALUE))
+            .map(
+                query -> {
+                  var begun = new CompletableFuture<Object>();
+                  var resumed = new CompletableFuture<Object>();
+                  var ended = query.map(begun::complete).mapAsync(1, _ -> resumed).run(system);
+                  result(begun);
+                  return Map.entry(resumed, ended);
+                })
+            .toList();
+    // These are more than a query buffers.
+    IntStream.range(0, 60).forEach(_ -> notebook.write("x".repeat(30_000)));
+    notebook.deleteEventsTo(61).write("last");
+    compactUntil("Overtaken", "last");
+
+    for (var query : stalled) {
+      query.getKey().complete("go on");
+      assertMessageContains(failureOf(query.getValue()), "Overtaken|1", "To go on without");
+    }
+  }
+
+  @Test
+  void a_query_by_persistence_id_that_resumes_at_a_deleted_event_fails() {
+    Notebook.of("Resumed|1").write("a").write("b").write("c").write("d").deleteEventsTo(3);
+
+    assertMissedEvents(queries.currentEventsByPersistenceId("Resumed|1", 2, 9), "Resumed|1");
+    assertMissedEvents(queries.eventsByPersistenceId("Resumed|1", 3, 9), "Resumed|1");
+    assertEquals(List.of("d"), events(queries.currentEventsByPersistenceId("Resumed|1", 4, 9)));
+    assertEquals(List.of("d"), events(queries.currentEventsByPersistenceId("Resumed|1", 1, 9)));
+    assertInstanceOf(NoSuchElementException.class, failureOf(queries.loadEnvelope("Resumed|1", 2)));
+    assertEquals(Optional.empty(), result(queries.timestampOf("Resumed|1", 2)));
+  }
+
+  @Test
+  void the_baselines_of_a_large_offset_are_rounded_up_once_so_that_it_fits_an_offset_store() {
+    JournalOffset offset = JournalOffset.startOf(Offset.noOffset(), JournalTopic.DEFAULT, 0, 1023);
+    Map<Integer, Long> baselines = new HashMap<>();
+    for (int i = 0; i < 16; i++) {
+      offset = offset.withPosition(i, new LogPosition(-7, 50_000_000, 3), 0);
+      baselines.put(i, 900_000_001L + i);
+    }
+
+    byte[] bytes = offset.withBaselines(baselines).toBytes();
+
+    JournalOffset loaded = JournalOffset.fromBytes(ByteBuffer.wrap(bytes));
+    assertThat(Base64.getEncoder().encode(bytes).length).isLessThanOrEqualTo(255);
+    assertThat(loaded.baselines().get(15)).isBetween(900_000_016L, 901_000_000L);
+    assertThat(loaded.toBytes()).isEqualTo(bytes);
+  }
 
   @Test
   @Tag("long")

@@ -3,6 +3,7 @@ package io.tidemark.internal.entityjournal;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.version.SinceFeatureLevel;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
@@ -42,7 +43,9 @@ public sealed interface JournalRecord {
       implements JournalRecord {}
 
   /** Hides the earlier events up to this sequence number. */
-  record EventsDeleted(long toSequenceNr) implements JournalRecord {}
+  record EventsDeleted(
+      long toSequenceNr, @SinceFeatureLevel(value = 2, ignorable = true) DeletionSummary summary)
+      implements JournalRecord {}
 
   /**
    * A part of a snapshot. The parts are consecutive in their stream, and the snapshot becomes
@@ -89,7 +92,8 @@ public sealed interface JournalRecord {
           out.writeVarlong(1)
               .writeVarlong(write.node())
               .writeList(write.events(), StoredEvent::write);
-      case EventsDeleted deletion -> out.writeVarlong(2).writeVarlong(deletion.toSequenceNr());
+      case EventsDeleted deletion ->
+          deletion.summary().write(out.writeVarlong(2).writeVarlong(deletion.toSequenceNr()));
       case SnapshotPart part -> {
         out.writeVarlong(3).writeVarlong(part.sequenceNr()).writeVarlong(part.timestamp());
         out.writeVarlong(part.index()).writeVarlong(part.count()).writeRaw(part.bytes());
@@ -116,14 +120,15 @@ public sealed interface JournalRecord {
   }
 
   /**
-   * Decodes a record of an event stream but leaves out its events and tags, so the value may be
-   * truncated to {@link #LEADING_FIELDS_BYTES}.
+   * Decodes a record of an event stream but leaves out its events, tags and summary, so the value
+   * may be truncated to {@link #LEADING_FIELDS_BYTES}.
    */
   static JournalRecord decodeLeadingFields(ByteBuffer value) {
     FieldReader in = new FieldReader(value);
     int kind = (int) in.readVarlong();
     return switch (kind) {
       case 1 -> new Events((int) in.readVarlong(), List.of());
+      case 2 -> new EventsDeleted(in.readVarlong(), DeletionSummary.NONE);
       case 7 -> new LargeValueCommit(in.readVarlong(), in.readVarlong(), List.of());
       default -> decode(value);
     };
@@ -134,7 +139,7 @@ public sealed interface JournalRecord {
     int kind = (int) in.readVarlong();
     return switch (kind) {
       case 1 -> new Events((int) in.readVarlong(), in.readList(StoredEvent::read));
-      case 2 -> new EventsDeleted(in.readVarlong());
+      case 2 -> new EventsDeleted(in.readVarlong(), DeletionSummary.read(in));
       case 3 ->
           new SnapshotPart(
               in.readVarlong(),

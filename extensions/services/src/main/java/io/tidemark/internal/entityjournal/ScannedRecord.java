@@ -135,6 +135,11 @@ public record ScannedRecord(
       commit.tags().forEach(addTag);
     } else if (content instanceof JournalRecord.State state) {
       addTag.accept(state.tag());
+    } else if (content instanceof JournalRecord.EventsDeleted deletion) {
+      deletion
+          .summary()
+          .entries()
+          .forEach(it -> indexKeys.add(DeletionSummary.indexKey(it.selector(), id.entityType())));
     }
     return indexKeys;
   }

@@ -12,6 +12,7 @@ import io.tidemark.entities.internal.reader.QueryStartPosition;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.entityjournal.IndexKey;
+import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
 import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
@@ -148,13 +150,77 @@ public final class JournalSources {
     return events(id, logEnd, fromSequenceNr, toSequenceNr, live, JournalSources::ignoreDeletion);
   }
 
+  /** Like {@link #events}, but fails if some of the requested events were deleted. */
+  public Source<StoredEvent, NotUsed> eventsWithoutGap(
+      StreamId id, LogPosition logEnd, long fromSequenceNr, long toSequenceNr, boolean live) {
+    return events(
+        id,
+        logEnd,
+        fromSequenceNr,
+        toSequenceNr,
+        live,
+        deletedToSequenceNr ->
+            CompletableFuture.failedFuture(
+                missedEventsException(id, fromSequenceNr, deletedToSequenceNr)));
+  }
+
+  private static JournalException missedEventsException(
+      StreamId id, long fromSequenceNr, long toSequenceNr) {
+    return new JournalException(
+        ErrorCode.EVENTS_DELETED,
+        ("Entity %s: its events %s to %s were deleted before this query has read them. To go on"
+                + " without them, start a query at %s. A query from 0 emits the events that are left")
+            .formatted(id.persistenceId(), fromSequenceNr, toSequenceNr, toSequenceNr + 1));
+  }
+
+  /**
+   * Returns the events of a record that a query by tag or by slices has found. A write that was too
+   * large for one record is loaded only now, so compaction may have removed it since it was found.
+   *
+   * @param resumes whether the query continues an earlier one
+   */
+  public CompletionStage<List<StoredEvent>> loadEvents(ScanResult found, boolean resumes) {
+    SharedJournalReader reader = SharedJournalReader.of(stores);
+    ScannedRecord record = found.record();
+    return reader
+        .loadContent(record)
+        .thenCompose(
+            content -> {
+              if (content instanceof JournalRecord.Events write) {
+                return CompletableFuture.completedFuture(write.events());
+              }
+              boolean isRemoved = content == null && record.value().hasRemaining();
+              if (!isRemoved || (!resumes && record.offset() < found.endOffset())) {
+                return CompletableFuture.completedFuture(List.<StoredEvent>of());
+              }
+              return reader
+                  .newPurgeCheck(record.id(), record.offset())
+                  .isPurged()
+                  .thenApply(
+                      isPurged -> {
+                        if (!isPurged) {
+                          throw MissedEventsCheck.missedEventsException(
+                              record.id(), record.link().sequenceNr());
+                        }
+                        return List.<StoredEvent>of();
+                      });
+            });
+  }
+
   /**
    * Returns an entity's events between two inclusive sequence numbers, for a query that has already
    * looked for a snapshot. The source fails if some of these events were deleted in favour of a
    * newer snapshot, which the query has missed.
+   *
+   * @param resumes whether the query continues an earlier one, and so fails at any deleted event
    */
   public Source<StoredEvent, NotUsed> eventsAfterSnapshot(
-      StreamId id, LogPosition logEnd, long fromSequenceNr, long toSequenceNr, boolean live) {
+      StreamId id,
+      LogPosition logEnd,
+      long fromSequenceNr,
+      long toSequenceNr,
+      boolean live,
+      boolean resumes) {
     var range = new SnapshotRange(fromSequenceNr, toSequenceNr, 0, Long.MAX_VALUE);
     return events(
         id,
@@ -169,6 +235,9 @@ public final class JournalSources {
                     missedSnapshot -> {
                       if (missedSnapshot.isPresent()) {
                         throw deletedWhileReadingException(id, deletedToSequenceNr);
+                      }
+                      if (resumes) {
+                        throw missedEventsException(id, fromSequenceNr, deletedToSequenceNr);
                       }
                     }));
   }
@@ -229,7 +298,8 @@ public final class JournalSources {
                               && head.sequenceNr() < toSequenceNr
                               && fromSequenceNr <= toSequenceNr;
                       return awaitsNewEvents
-                          ? stored.concatLazy(eventsOf(newRecords, fromSequenceNr, toSequenceNr))
+                          ? stored.concatLazy(
+                              eventsOf(newRecords, head, fromSequenceNr, toSequenceNr))
                           : stored;
                     }));
   }
@@ -256,13 +326,48 @@ public final class JournalSources {
         .filter(it -> it.offset() > head.offset());
   }
 
+  /**
+   * Returns the requested events of the records that follow {@code head}, and fails if compaction
+   * has removed some of them first. Materialize the source only once.
+   */
   private Source<StoredEvent, NotUsed> eventsOf(
-      Source<ScannedRecord, NotUsed> records, long fromSequenceNr, long toSequenceNr) {
+      Source<ScannedRecord, NotUsed> records,
+      StreamHead head,
+      long fromSequenceNr,
+      long toSequenceNr) {
+    SharedJournalReader reader = SharedJournalReader.of(stores);
+    AtomicReference<StreamHead> lastRead = new AtomicReference<>(head);
     return records
-        .mapAsync(1, SharedJournalReader.of(stores)::loadEvents)
+        .mapAsync(
+            1,
+            record -> {
+              StreamHead previous =
+                  lastRead.getAndSet(new StreamHead(record.link().sequenceNr(), record.offset()));
+              long expected = Math.max(fromSequenceNr, previous.sequenceNr() + 1);
+              return reader
+                  .loadEvents(record)
+                  .thenApply(events -> requireNoGap(record, events, previous.offset(), expected));
+            })
         .mapConcat(all -> all)
         .takeWhile(it -> it.sequenceNr() < toSequenceNr, true)
         .filter(it -> fromSequenceNr <= it.sequenceNr() && it.sequenceNr() <= toSequenceNr);
+  }
+
+  private static List<StoredEvent> requireNoGap(
+      ScannedRecord record,
+      List<StoredEvent> events,
+      long previousOffset,
+      long expectedSequenceNr) {
+    long skippedTo =
+        events.isEmpty() ? record.link().sequenceNr() : events.getFirst().sequenceNr() - 1;
+    // Rejected writes skip sequence numbers too, so something must also be missing from the log.
+    boolean lacksRecord =
+        record.link().previousOffset() > previousOffset
+            || (events.isEmpty() && record.decodeValue() instanceof JournalRecord.LargeValueCommit);
+    if (lacksRecord && skippedTo >= expectedSequenceNr) {
+      throw missedEventsException(record.id(), expectedSequenceNr, skippedTo);
+    }
+    return events;
   }
 
   /** Returns the events of a replay. Materialize the source only once. */

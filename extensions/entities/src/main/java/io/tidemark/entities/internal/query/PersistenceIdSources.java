@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import akka.NotUsed;
 import akka.stream.javadsl.Source;
 import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.entities.internal.reader.PageCheck;
 import io.tidemark.entities.internal.reader.QueryMode;
 import io.tidemark.entities.internal.reader.QueryStartPosition;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
@@ -87,6 +88,7 @@ public record PersistenceIdSources(JournalStores stores, StreamId.Kind kind) {
             ScanFilter.of(IndexKey.all(kind)).withoutValues(),
             startPositions,
             mode,
+            _ -> PageCheck.NONE,
             () -> scanResult -> CompletableFuture.completedFuture(List.of(scanResult.record())));
   }
 }

@@ -25,12 +25,23 @@ public final class QueryPosition {
    */
   private record Slices(int min, int max) {}
 
+  /** What fits into the offset column of Akka Projection. */
+  private static final int MAX_BYTES = 189;
+
   private final Slices slices;
   private final int firstPartition;
 
   private final QueryStartPosition[] startPositions;
 
-  private QueryPosition(Slices slices, int firstPartition, QueryStartPosition[] startPositions) {
+  /** See {@link DeletionBaselines}. A missing partition has the baseline 0. */
+  private final Map<Integer, Long> baselines;
+
+  private QueryPosition(
+      Slices slices,
+      int firstPartition,
+      QueryStartPosition[] startPositions,
+      Map<Integer, Long> baselines) {
+    this.baselines = baselines;
     this.slices = slices;
     this.firstPartition = firstPartition;
     this.startPositions = startPositions;
@@ -42,7 +53,7 @@ public final class QueryPosition {
     QueryStartPosition[] startPositions =
         new QueryStartPosition[journal.partitionOf(maxSlice) - first + 1];
     Arrays.fill(startPositions, QueryStartPosition.BEGINNING);
-    return new QueryPosition(new Slices(minSlice, maxSlice), first, startPositions);
+    return new QueryPosition(new Slices(minSlice, maxSlice), first, startPositions, Map.of());
   }
 
   /**
@@ -61,7 +72,7 @@ public final class QueryPosition {
     int begin = first - firstPartition;
     int end = last - firstPartition + 1;
     return new QueryPosition(
-        new Slices(minSlice, maxSlice), first, Arrays.copyOfRange(all, begin, end));
+        new Slices(minSlice, maxSlice), first, Arrays.copyOfRange(all, begin, end), baselines);
   }
 
   /** Throws an {@link IllegalArgumentException} unless this position covers the inclusive range. */
@@ -128,7 +139,18 @@ public final class QueryPosition {
   public QueryPosition withPosition(int partition, LogPosition nextPosition, int emittedElements) {
     QueryStartPosition[] moved = startPositions.clone();
     moved[partition - firstPartition] = new QueryStartPosition(nextPosition, emittedElements);
-    return new QueryPosition(slices, firstPartition, moved);
+    return new QueryPosition(slices, firstPartition, moved, baselines);
+  }
+
+  /** Returns the {@link DeletionBaselines} of the partitions that have one. */
+  public Map<Integer, Long> baselines() {
+    Map<Integer, Long> covered = new TreeMap<>(baselines);
+    covered.keySet().removeIf(partition -> !coversPartition(partition));
+    return covered;
+  }
+
+  public QueryPosition withBaselines(Map<Integer, Long> newBaselines) {
+    return new QueryPosition(slices, firstPartition, startPositions, newBaselines);
   }
 
   /**
@@ -146,8 +168,42 @@ public final class QueryPosition {
     }
     out.writeRaw(fixedSizeFields.flip());
     boolean hasAllSlices = slices.min() == 0 && slices.max() == StreamId.SLICES - 1;
+    long[] neededBaselines = neededBaselines();
+    if (Arrays.stream(neededBaselines).anyMatch(it -> it != 0)) {
+      for (int shift = 0; shift < Long.SIZE - 1; shift++) {
+        byte[] bytes = withSlicesAndBaselines(out.toBuffer(), neededBaselines, shift);
+        if (bytes.length <= MAX_BYTES) {
+          return bytes;
+        }
+      }
+    }
     if (!hasAllSlices) {
       out.writeVarlong(slices.min()).writeVarlong(slices.max());
+    }
+    return out.toArray();
+  }
+
+  /** Returns each partition's baseline, or 0 if the query has passed it. */
+  private long[] neededBaselines() {
+    long[] needed = new long[startPositions.length];
+    for (int i = 0; i < needed.length; i++) {
+      long baseline = baselines.getOrDefault(firstPartition + i, 0L);
+      boolean isPassed =
+          baseline != DeletionBaselines.UNKNOWN && baseline < startPositions[i].position().offset();
+      needed[i] = isPassed ? 0 : baseline;
+    }
+    return needed;
+  }
+
+  /**
+   * Appends the fields that follow the positions. To save space, it rounds each baseline up to a
+   * multiple of 2 to the power of {@code shift}.
+   */
+  private byte[] withSlicesAndBaselines(ByteBuffer positions, long[] neededBaselines, int shift) {
+    FieldWriter out = new FieldWriter().writeRaw(positions);
+    out.writeVarlong(slices.min()).writeVarlong(slices.max()).writeVarlong(shift);
+    for (long baseline : neededBaselines) {
+      out.writeVarlong(baseline <= 0 ? baseline : Math.ceilDiv(baseline, 1L << shift));
     }
     return out.toArray();
   }
@@ -171,7 +227,15 @@ public final class QueryPosition {
     if (fixedSizeFields.hasRemaining()) {
       slices = new Slices((int) range.readVarlong(), (int) range.readVarlong());
     }
-    return new QueryPosition(slices, first, startPositions);
+    Map<Integer, Long> baselines = new TreeMap<>();
+    if (range.remainingBytes().hasRemaining()) {
+      int shift = (int) range.readVarlong();
+      for (int i = 0; i < startPositions.length; i++) {
+        long stored = range.readVarlong();
+        baselines.put(first + i, stored <= 0 ? stored : stored << shift);
+      }
+    }
+    return new QueryPosition(slices, first, startPositions, baselines);
   }
 
   @Override

@@ -146,10 +146,12 @@ final class PartitionCursors {
       waitingCursors.remove(cursor);
       scansInFlight++;
       long untilOffset = cursor.mode == QueryMode.CURRENT ? cursor.endOffset() : Long.MAX_VALUE;
-      port.sendScan(
-          OperationKind.READ_LOCAL,
+      LogPosition from = cursor.readPosition();
+      long endOffset = cursor.endOffset();
+      port.sendCheckedScan(
           partition,
-          new ScanRequest(cursor.filter, cursor.readPosition(), untilOffset, buffers.pageBytes()),
+          new ScanRequest(cursor.filter, from, untilOffset, buffers.pageBytes()),
+          page -> cursor.pageCheck.check(from.offset(), page, endOffset),
           (page, failure) -> {
             scansInFlight--;
             completeRequest(cursor, failure, () -> handleScanResponse(cursor, page));

@@ -116,7 +116,8 @@ final class PartitionTailReader {
           partition,
           request,
           (page, failure) -> {
-            if (failure != null || page.diverges()) {
+            // If compaction has overtaken this reader, each query must check what it has missed.
+            if (failure != null || page.diverges() || page.cleanedTo() > request.from().offset()) {
               detachAllAndStop();
             } else {
               distributePage(page);

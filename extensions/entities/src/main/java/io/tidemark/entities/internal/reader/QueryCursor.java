@@ -20,6 +20,9 @@ final class QueryCursor {
   final ScanFilter filter;
   final QueryMode mode;
 
+  /** Checks each page that is read for this cursor alone. */
+  PageCheck pageCheck = PageCheck.NONE;
+
   /** Signals the query to poll again asynchronously. */
   final Runnable wake;
 

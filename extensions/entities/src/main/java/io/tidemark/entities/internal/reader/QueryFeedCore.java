@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +78,12 @@ final class QueryFeedCore {
 
     private Feed(Runnable wake) {
       this.wake = wake;
+    }
+
+    /** Sets the check of each partition's pages. Call this before the first poll. */
+    Feed withPageChecks(IntFunction<PageCheck> checkOfPartition) {
+      cursors.forEach(it -> it.pageCheck = checkOfPartition.apply(it.partition));
+      return this;
     }
 
     private void wakeIfWaiting() {

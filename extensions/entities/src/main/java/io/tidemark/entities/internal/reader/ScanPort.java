@@ -4,7 +4,9 @@ import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.protocol.OperationKind;
 import java.time.Duration;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 
 /**
  * Gives the logic behind persistence queries access to the journal's partitions, a timer and the
@@ -24,6 +26,13 @@ interface ScanPort {
       OperationKind kind,
       int partition,
       ScanRequest request,
+      BiConsumer<ScanPage, Throwable> callback);
+
+  /** Like {@link #sendScan} from the nearest replica, but passes the page through a check first. */
+  void sendCheckedScan(
+      int partition,
+      ScanRequest request,
+      Function<ScanPage, CompletionStage<?>> check,
       BiConsumer<ScanPage, Throwable> callback);
 
   void schedule(Duration delay, Runnable task);

@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
@@ -79,24 +80,39 @@ public final class SharedJournalReader {
       Map<Integer, QueryStartPosition> startPositions,
       QueryMode mode,
       Supplier<Function<ScanResult, CompletionStage<T>>> converterFactory) {
+    return read(filter, startPositions, mode, _ -> PageCheck.NONE, converterFactory);
+  }
+
+  private <T> Source<T, NotUsed> read(
+      ScanFilter filter,
+      Map<Integer, QueryStartPosition> startPositions,
+      QueryMode mode,
+      IntFunction<PageCheck> newPageCheck,
+      Supplier<Function<ScanResult, CompletionStage<T>>> converterFactory) {
     return Source.fromGraph(
         new QueryFeedSource<>(
-            feeds, wake -> feeds.open(filter, startPositions, mode, wake), converterFactory));
+            feeds,
+            wake -> feeds.open(filter, startPositions, mode, wake).withPageChecks(newPageCheck),
+            converterFactory));
   }
 
   /**
    * Reads the partitions in parallel, and converts each record into any number of elements. No
    * element is emitted after a purge has erased its entity.
+   *
+   * @param newPageCheck creates the check of a partition, for each materialization
    */
   public <T> Source<T, NotUsed> readElements(
       ScanFilter filter,
       Map<Integer, QueryStartPosition> startPositions,
       QueryMode mode,
+      IntFunction<PageCheck> newPageCheck,
       Supplier<Function<ScanResult, CompletionStage<List<T>>>> converterFactory) {
     return this.<List<Element<T>>>read(
             filter,
             startPositions,
             mode,
+            newPageCheck,
             () -> {
               Function<ScanResult, CompletionStage<List<T>>> convert = converterFactory.get();
               return scanResult -> {
@@ -220,11 +236,31 @@ public final class SharedJournalReader {
         int partition,
         ScanRequest request,
         BiConsumer<ScanPage, Throwable> callback) {
-      stores
-          .call(started -> started.partitions().scan(kind, partition, request))
-          .whenCompleteAsync(
-              (page, failure) -> runLocked(() -> callback.accept(page, failure)),
-              stores.system().executionContext());
+      deliver(
+          stores.call(started -> started.partitions().scan(kind, partition, request)), callback);
+    }
+
+    @Override
+    public void sendCheckedScan(
+        int partition,
+        ScanRequest request,
+        Function<ScanPage, CompletionStage<?>> check,
+        BiConsumer<ScanPage, Throwable> callback) {
+      deliver(
+          stores.call(
+              started ->
+                  started
+                      .partitions()
+                      .scan(OperationKind.READ_LOCAL, partition, request)
+                      .thenCompose(page -> check.apply(page).thenApply(_ -> page))),
+          callback);
+    }
+
+    private void deliver(
+        CompletionStage<ScanPage> result, BiConsumer<ScanPage, Throwable> callback) {
+      result.whenCompleteAsync(
+          (page, failure) -> runLocked(() -> callback.accept(page, failure)),
+          stores.system().executionContext());
     }
 
     @Override

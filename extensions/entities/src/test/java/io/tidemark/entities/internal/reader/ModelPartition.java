@@ -35,8 +35,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Random;
 import java.util.UUID;
+import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** A journal of one partition with the real state, a log in memory, and steps in a random order. */
 final class ModelPartition implements ScanPort {
@@ -144,6 +146,15 @@ final class ModelPartition implements ScanPort {
     }
     steps.remove(random.nextInt(steps.size())).run();
     return true;
+  }
+
+  @Override
+  public void sendCheckedScan(
+      int partition,
+      ScanRequest scan,
+      Function<ScanPage, CompletionStage<?>> check,
+      BiConsumer<ScanPage, Throwable> then) {
+    sendScan(OperationKind.READ_LOCAL, partition, scan, then);
   }
 
   @Override

@@ -1,12 +1,14 @@
 package io.tidemark.internal.entityjournal.store;
 
 import io.tidemark.common.JournalException;
+import io.tidemark.internal.entityjournal.DeletionSummary;
 import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalCommand.Entry;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.stream.StreamHead;
@@ -106,6 +108,9 @@ public final class EventStore {
     // appended meanwhile, atomic writes with an undeleted event, and the parts of a large write
     // that may still complete.
     long[] keepFrom = {head.offset() + 1};
+    // The records from the second offset back to the first are those that become removable.
+    long[] alreadyRemovableBelow = {0};
+    long[] lastRemovable = {head.offset()};
     boolean[] needsDeletion = {toSequenceNr > 0};
     return stream
         .readBackwards(
@@ -117,13 +122,17 @@ public final class EventStore {
                 JournalRecord.LEADING_FIELDS_BYTES),
             record -> {
               JournalRecord value = JournalRecord.decodeLeadingFields(record.requireValue());
-              if (StreamLinkHeader.requireIn(record.headers()).sequenceNr() > toSequenceNr
+              StreamLinkHeader link = StreamLinkHeader.requireIn(record.headers());
+              if (link.sequenceNr() > toSequenceNr
                   || value instanceof JournalRecord.LargeValuePart) {
                 keepFrom[0] =
                     value instanceof JournalRecord.LargeValueCommit commit
                         ? commit.firstPart()
                         : record.offset();
+                lastRemovable[0] = link.previousOffset();
               }
+              alreadyRemovableBelow[0] =
+                  Math.max(alreadyRemovableBelow[0], KeepFromHeader.keepFromOffset(record));
               needsDeletion[0] &= EventReplay.deletionBoundOf(record) < toSequenceNr;
               return needsDeletion[0];
             })
@@ -132,12 +141,28 @@ public final class EventStore {
               if (!needsDeletion[0]) {
                 return CompletableFuture.completedFuture(null);
               }
-              Entry entry =
-                  new Entry(0, keepFrom[0], new JournalRecord.EventsDeleted(toSequenceNr).encode());
-              return stream
-                  .compareAndAppend(JournalCommand.ANY, JournalCommand.ANY, List.of(entry))
+              return summarize(stream, alreadyRemovableBelow[0], lastRemovable[0])
+                  .thenCompose(
+                      summary -> {
+                        var marker = new JournalRecord.EventsDeleted(toSequenceNr, summary);
+                        Entry entry = new Entry(0, keepFrom[0], marker.encode());
+                        return stream.compareAndAppend(
+                            JournalCommand.ANY, JournalCommand.ANY, List.of(entry));
+                      })
                   .thenApply(result -> null);
             });
+  }
+
+  /** Summarizes the entity's records between two inclusive offsets, for queries that miss them. */
+  private static CompletionStage<DeletionSummary> summarize(
+      EntityStream stream, long firstOffset, long lastOffset) {
+    if (lastOffset < firstOffset) {
+      return CompletableFuture.completedFuture(DeletionSummary.NONE);
+    }
+    DeletionSummarizer summarizer = new DeletionSummarizer();
+    var walk =
+        new StreamWalk(lastOffset, firstOffset, 0, EntityStream.PAGE_BYTES, Integer.MAX_VALUE);
+    return stream.readBackwards(walk, summarizer::add).thenApply(done -> summarizer.finish());
   }
 
   /**
