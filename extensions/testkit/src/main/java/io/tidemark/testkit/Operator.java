@@ -131,7 +131,8 @@ public final class Operator {
   /**
    * Restores the cluster from a backup after {@link TidemarkProcesses#loseSite}. The nodes form a
    * new cluster, so obtain a new client from {@link TidemarkProcesses#client} afterwards. As in
-   * production, side effects such as timers and jobs are paused until {@link #finishRestore}.
+   * production, side effects such as consumers, timers and jobs are paused until {@link
+   * #finishRestore}.
    *
    * @param url the backup store, as in {@code tidemark.restore.from}
    */

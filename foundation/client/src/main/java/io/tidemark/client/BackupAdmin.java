@@ -88,8 +88,8 @@ public final class BackupAdmin {
   /**
    * Restores a cluster or a single topic. The stage completes with the backup that was used, once
    * all restored partitions have leaders. Retention and compaction of the restored topics stay
-   * paused until {@link #finishRestore}. So do the timers, jobs and leader elections of a restored
-   * cluster.
+   * paused until {@link #finishRestore}. So do the consumers, timers, jobs and leader elections of
+   * a restored cluster.
    *
    * <p>A restore never overwrites data, so a whole cluster can be restored only while no topic has
    * a record and no entity has used the journal. An application that embeds its nodes should set
@@ -102,9 +102,9 @@ public final class BackupAdmin {
 
   /**
    * Resumes the work that a restore has paused: retention, compaction, the expiry of consumer
-   * groups, and any paused timers and jobs. <b>Records that are older than their topic's retention
-   * time are then deleted.</b> Make sure first that the original cluster is shut down, or both
-   * clusters will do the same work. Fails while a restore is running.
+   * groups, and any paused consumers, timers and jobs. <b>Records that are older than their topic's
+   * retention time are then deleted.</b> Make sure first that the original cluster is shut down, or
+   * both clusters will do the same work. Fails while a restore is running.
    */
   public CompletionStage<Done> finishRestore() {
     return pool.deliver(
