@@ -3,6 +3,7 @@ package io.tidemark.recipes;
 import akka.NotUsed;
 import akka.annotation.ApiMayChange;
 import akka.stream.javadsl.Source;
+import io.tidemark.internal.text.Redaction;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
@@ -245,7 +246,9 @@ public final class ReplicatedMap<V> {
       return StandardCharsets.ISO_8859_1.decode(Base64.getEncoder().encode(bytes)).toString();
     } catch (Exception e) {
       throw new IllegalArgumentException(
-          "cannot serialize the value of key '%s' in %s: %s".formatted(key, topic, e), e);
+          "cannot serialize the value of key '%s' in %s: %s"
+              .formatted(key, topic, Redaction.describe(e)),
+          Redaction.redact(e));
     }
   }
 
@@ -262,7 +265,9 @@ public final class ReplicatedMap<V> {
           new Versioned<>(Objects.requireNonNull(value, "value"), stored.revision()));
     } catch (Exception e) {
       throw new IllegalArgumentException(
-          "cannot deserialize the value of key '%s' in %s: %s".formatted(key, topic, e), e);
+          "cannot deserialize the value of key '%s' in %s: %s"
+              .formatted(key, topic, Redaction.describe(e)),
+          Redaction.redact(e));
     }
   }
 }

@@ -2,10 +2,15 @@ package io.tidemark.serialization;
 
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
+import io.tidemark.internal.text.Redaction;
 import java.util.Locale;
 
 /**
  * A key or value cannot be serialized, or its bytes cannot be deserialized.
+ *
+ * <p>Exceptions end up in logs, and a parser's message can quote the record. The message and {@link
+ * #getCause} therefore have only the position, and the classes and stack traces of the failures.
+ * {@link #unredactedCause} has everything.
  *
  * <p>The error code is {@link ErrorCode#SERIALIZATION_FAILED}.
  */
@@ -14,6 +19,7 @@ public final class SerializationException extends TidemarkException {
   private final String topic;
   private final int partition;
   private final long offset;
+  private final Throwable unredactedCause;
 
   /**
    * Creates an exception for the record at the given position.
@@ -30,8 +36,9 @@ public final class SerializationException extends TidemarkException {
                 part.name().toLowerCase(Locale.ROOT),
                 describePosition(topic, partition, offset),
                 offset < 0 ? "serialized" : "deserialized",
-                cause.toString().lines().findFirst().orElse("")),
-        cause);
+                Redaction.describe(cause)),
+        Redaction.redact(cause));
+    this.unredactedCause = cause;
     this.part = part;
     this.topic = topic;
     this.partition = partition;
@@ -41,6 +48,14 @@ public final class SerializationException extends TidemarkException {
   private static String describePosition(String topic, int partition, long offset) {
     String location = partition < 0 ? "topic " + topic : topic + "-" + partition;
     return offset < 0 ? "for " + location : "of " + location + " at offset " + offset;
+  }
+
+  /**
+   * Returns what the serializer or deserializer has thrown. Its message may contain the record's
+   * contents, so log it only where those may appear.
+   */
+  public Throwable unredactedCause() {
+    return unredactedCause;
   }
 
   /** Returns whether the key or the value failed. */

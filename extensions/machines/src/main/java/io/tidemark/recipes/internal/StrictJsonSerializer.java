@@ -2,6 +2,7 @@ package io.tidemark.recipes.internal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.tidemark.internal.text.RejectedValueException;
 import io.tidemark.machines.SchemaChange;
 import io.tidemark.machines.ValueConverter;
 import io.tidemark.machines.internal.SchemaChangeAccess;
@@ -91,7 +92,7 @@ public final class StrictJsonSerializer<V> implements Serializer<V>, Deserialize
                 new Payload(UTF_8.decode(buffer.slice(0, i)).toString(), buffer.position(i + 1)));
       }
     }
-    throw new IllegalArgumentException(
+    throw new RejectedValueException(
         "another serializer has written this value; read it with that one");
   }
 }

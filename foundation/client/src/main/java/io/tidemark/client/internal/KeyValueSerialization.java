@@ -1,11 +1,12 @@
 package io.tidemark.client.internal;
 
+import io.tidemark.internal.text.Redaction;
+import io.tidemark.internal.text.RejectedValueException;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.RecordPart;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +22,7 @@ public final class KeyValueSerialization {
    * Serializes a key or value, or returns null if there is none.
    *
    * @param partition −1 when no partition was chosen
-   * @throws SerializationException with the serializer's exception as its cause
+   * @throws SerializationException with the serializer's exception as its unredacted cause
    */
   public static <T> @Nullable ByteBuffer serialize(
       RecordPart part,
@@ -33,8 +34,11 @@ public final class KeyValueSerialization {
       return null;
     }
     try {
-      return Objects.requireNonNull(
-          serializer.serialize(topic, data), "the serializer returned null");
+      ByteBuffer bytes = serializer.serialize(topic, data);
+      if (bytes == null) {
+        throw new RejectedValueException("the serializer returned null");
+      }
+      return bytes;
     } catch (Throwable e) {
       throw new SerializationException(part, topic, partition, -1, e);
     }
@@ -44,7 +48,7 @@ public final class KeyValueSerialization {
    * Deserializes a key or value, or returns null if there is none.
    *
    * @param data the serialized bytes, whose position the deserializer may change
-   * @throws SerializationException with the deserializer's exception as its cause
+   * @throws SerializationException with the deserializer's exception as its unredacted cause
    */
   public static <T> @Nullable T deserialize(
       RecordPart part,
@@ -64,8 +68,8 @@ public final class KeyValueSerialization {
       // A missing class or a full heap does not show that the record is bad, so nobody may skip it.
       throw new IllegalStateException(
           "the deserializer has failed at offset %s of %s-%s: %s"
-              .formatted(offset, topic, partition, e),
-          e);
+              .formatted(offset, topic, partition, Redaction.describe(e)),
+          Redaction.redact(e));
     }
   }
 }

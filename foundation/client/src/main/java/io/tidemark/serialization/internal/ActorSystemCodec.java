@@ -5,6 +5,7 @@ import akka.serialization.Serialization;
 import akka.serialization.SerializationExtension;
 import akka.serialization.Serializer;
 import akka.serialization.Serializers;
+import io.tidemark.internal.text.RejectedValueException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 
@@ -39,13 +40,13 @@ public final class ActorSystemCodec {
 
   public Object decode(ByteBuffer data, ExpectedClassCheck expected) {
     if (data.remaining() < 2 * Integer.BYTES) {
-      throw new IllegalArgumentException(
+      throw new RejectedValueException(
           "%s bytes are too few for a serializer id and a manifest".formatted(data.remaining()));
     }
     int serializerId = data.getInt();
     int manifestBytes = data.getInt();
     if (manifestBytes < 0 || manifestBytes > data.remaining()) {
-      throw new IllegalArgumentException(
+      throw new RejectedValueException(
           "the manifest declares %s bytes, but only %s are left"
               .formatted(manifestBytes, data.remaining()));
     }

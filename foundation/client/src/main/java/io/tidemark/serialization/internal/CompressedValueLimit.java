@@ -1,5 +1,6 @@
 package io.tidemark.serialization.internal;
 
+import io.tidemark.internal.text.RejectedValueException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -41,7 +42,7 @@ final class CompressedValueLimit {
       size = measureGzip(bytes, limit);
     }
     if (size > limit) {
-      throw new IllegalArgumentException(
+      throw new RejectedValueException(
           "the value of %s bytes would decompress to more than %s bytes; make it smaller, or disable the serializer's compression"
               .formatted(bytes.length, limit));
     }
@@ -69,8 +70,7 @@ final class CompressedValueLimit {
     @Override
     public int read(byte[] buffer, int offset, int length) throws IOException {
       if (isReading) {
-        throw new IllegalArgumentException(
-            "the value has several gzip members; compress it as one");
+        throw new RejectedValueException("the value has several gzip members; compress it as one");
       }
       isReading = true;
       int count = super.read(buffer, offset, length);

@@ -5,6 +5,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
+import io.tidemark.internal.text.RejectedValueException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
@@ -59,7 +60,7 @@ public final class DocumentBudget {
   void charge(JsonToken token, JsonParser parser) throws IOException {
     usedBytes += BYTES_PER_TOKEN + BYTES_PER_CHARACTER * contentLength(token, parser);
     if (usedBytes > MAX_BYTES) {
-      throw new IllegalArgumentException(
+      throw new RejectedValueException(
           "the value has so many elements or so much text that it would need more than %s MiB of heap; split it into smaller values"
               .formatted(MAX_MIB));
     }

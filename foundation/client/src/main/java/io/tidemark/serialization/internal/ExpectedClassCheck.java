@@ -3,6 +3,7 @@ package io.tidemark.serialization.internal;
 import akka.actor.typed.ActorSystem;
 import akka.serialization.Serialization;
 import akka.serialization.SerializationExtension;
+import io.tidemark.internal.text.RejectedValueException;
 import java.io.NotSerializableException;
 import java.util.List;
 import java.util.Set;
@@ -35,8 +36,8 @@ public final class ExpectedClassCheck {
   /**
    * Verifies a record's serializer ID and manifest, and caches the pairs that pass.
    *
-   * @throws ClassCastException unless the serializer and the manifest belong to the expected class
-   *     or a subclass
+   * @throws RejectedValueException unless the serializer and the manifest belong to the expected
+   *     class or a subclass
    */
   void check(int serializerId, String manifest) {
     Label label = new Label(serializerId, manifest);
@@ -46,9 +47,9 @@ public final class ExpectedClassCheck {
     if (manifest.length() > MAX_MANIFEST_LENGTH
         || manifest.contains("[L")
         || !matchesExpectedType(label)) {
-      throw new ClassCastException(
-          "the serializer %s with the manifest '%.200s' is not for a %s; if it should be, bind that class in akka.actor.serialization-bindings"
-              .formatted(serializerId, manifest, expectedType.getName()));
+      throw new RejectedValueException(
+          "the serializer %s with the record's manifest is not for a %s; if it should be, bind that class in akka.actor.serialization-bindings"
+              .formatted(serializerId, expectedType.getName()));
     }
     if (accepted.size() < MAX_CACHED_LABELS) {
       accepted.add(label);

@@ -8,9 +8,12 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigObject;
+import io.tidemark.internal.text.Redaction;
+import io.tidemark.internal.text.RejectedValueException;
 import java.io.IOException;
 import java.lang.reflect.InvocationTargetException;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
@@ -77,7 +80,7 @@ public final class SerializerInputCheck {
   public void check(Serializer serializer, String manifest, byte[] bytes) {
     Kind kind = kindOf(serializer);
     if (kind == Kind.UNSAFE) {
-      throw new IllegalArgumentException(
+      throw new RejectedValueException(
           "%s is not safe for bytes from a client; use a class of your own, and bind it to Jackson, Protocol Buffers or your own serializer"
               .formatted(serializer.getClass().getName()));
     }
@@ -116,7 +119,7 @@ public final class SerializerInputCheck {
             && !name.contains("..")
             && loader.getResource(name.replace('.', '/') + ".class") != null;
     if (!exists && !hasJacksonMigration(name)) {
-      throw new IllegalArgumentException(
+      throw new RejectedValueException(
           "the manifest names the class '%.200s', which does not exist here and has no JacksonMigration"
               .formatted(name));
     }
@@ -146,20 +149,20 @@ public final class SerializerInputCheck {
       for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
         budget.charge(token, parser);
         if (token.isStructStart() && ++depth > MAX_DEPTH) {
-          throw new IllegalArgumentException(
+          throw new RejectedValueException(
               "the value is nested more than %s levels deep; use a flatter structure"
                   .formatted(MAX_DEPTH));
         } else if (token.isStructEnd()) {
           depth--;
         } else if (token == JsonToken.FIELD_NAME
             && parser.currentName().equals(EMBEDDED_MANIFEST_FIELD)) {
-          throw new IllegalArgumentException(
+          throw new RejectedValueException(
               "the value has a field '%s', with which a client could choose any serializer; do not use that name, or AkkaSerializationSerializer"
                   .formatted(EMBEDDED_MANIFEST_FIELD));
         }
       }
     } catch (IOException e) {
-      throw new IllegalArgumentException("the value is malformed: " + e.getMessage(), e);
+      throw new RejectedValueException("the value is malformed: " + Redaction.describe(e));
     }
   }
 
@@ -181,8 +184,9 @@ public final class SerializerInputCheck {
                 if (e.getCause() instanceof Error error) {
                   throw error;
                 }
-                throw new IllegalArgumentException(
-                    "the value cannot be decompressed: " + e.getCause(), e.getCause());
+                throw new RejectedValueException(
+                    "the value cannot be decompressed: "
+                        + Redaction.describe(Objects.requireNonNullElse(e.getCause(), e)));
               } catch (IllegalAccessException e) {
                 throw unsupportedVersion(e);
               }

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.serialization.JSerializer;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.text.RejectedValueException;
 import io.tidemark.serialization.Deserializer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -60,7 +61,7 @@ class ExpectedClassCheckTest {
       for (Object forged : List.of(new Other(), "a text")) {
         var rejection =
             assertThrows(
-                ClassCastException.class, () -> events.deserialize("t", writer.encode(forged)));
+                RejectedValueException.class, () -> events.deserialize("t", writer.encode(forged)));
         assertTrue(rejection.getMessage().contains("is not for a"), rejection::getMessage);
       }
     } finally {

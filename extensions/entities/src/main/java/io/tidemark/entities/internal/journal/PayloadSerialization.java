@@ -12,6 +12,7 @@ import io.tidemark.common.JournalException;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.entityjournal.SerializedPayload;
+import io.tidemark.internal.text.Redaction;
 import java.io.NotSerializableException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -28,7 +29,7 @@ import scala.jdk.javaapi.OptionConverters;
 /**
  * Serializes and deserializes events, snapshots and durable state for the replicated journal, using
  * the application's Akka serializers. A failure becomes a {@code JournalException} that names the
- * persistence ID and says how to fix the problem.
+ * persistence ID and says how to fix the problem. Akka logs it, so it does not quote the value.
  */
 public final class PayloadSerialization {
   private static final long ASYNC_TIMEOUT_SECONDS = 30;
@@ -135,8 +136,8 @@ public final class PayloadSerialization {
         ErrorCode.SERIALIZATION_FAILED,
         ("Entity %s: cannot serialize a %s, and has written nothing. Give the class a serializer"
                 + " in akka.actor.serialization-bindings (%s)")
-            .formatted(persistenceId, value.getClass().getName(), cause),
-        cause);
+            .formatted(persistenceId, value.getClass().getName(), Redaction.describe(cause)),
+        Redaction.redact(cause));
   }
 
   private static JournalException deserializationFailure(
@@ -146,8 +147,12 @@ public final class PayloadSerialization {
         ("Entity %s: cannot deserialize '%s' with the serializer %s. The record is intact; add"
                 + " that serializer, or let it read the stored form of the class (schema"
                 + " evolution) (%s)")
-            .formatted(persistenceId, payload.manifest(), payload.serializerId(), cause),
-        cause);
+            .formatted(
+                persistenceId,
+                payload.manifest(),
+                payload.serializerId(),
+                Redaction.describe(cause)),
+        Redaction.redact(cause));
   }
 
   Optional<SerializedPayload> serializeMetadata(String persistenceId, Option<Object> metadata) {

@@ -10,6 +10,7 @@ import akka.serialization.Serializer;
 import akka.serialization.SerializerWithStringManifest;
 import com.fasterxml.jackson.databind.JavaType;
 import com.typesafe.config.ConfigUtil;
+import io.tidemark.internal.text.Redaction;
 import io.tidemark.machines.internal.codec.schema.CodecException;
 import io.tidemark.machines.internal.codec.schema.ContainerTypes;
 import io.tidemark.machines.internal.codec.schema.EnumConstants;
@@ -273,9 +274,17 @@ public final class AkkaSerializerBindings {
     if (result.isFailure() || !type.isInstance(result.get())) {
       throw new CodecException(
           "%s returns no %s, but %.300s",
-          serializer.getClass().getName(), type.getSimpleName(), result);
+          serializer.getClass().getName(),
+          type.getSimpleName(),
+          result.isFailure()
+              ? Redaction.describe(result.failed().get())
+              : classNameOf(result.get()));
     }
     return result.get();
+  }
+
+  private static String classNameOf(@Nullable Object value) {
+    return value == null ? "null" : "a " + value.getClass().getName();
   }
 
   /**

@@ -319,10 +319,8 @@ public final class ValueCodec {
       } catch (NeedsNewerVersionException e) {
         // Try the next version. The newest has no later changes, so it never throws this.
       } catch (IOException | RuntimeException e) {
-        throw new IllegalArgumentException(
-            "%s cannot store %s: %s"
-                .formatted(factory.owner, description, CodecException.reasonOf(e)),
-            e);
+        throw new CodecException(
+            "%s cannot store %s: %s", factory.owner, description, CodecException.reasonOf(e));
       }
     }
     throw new IllegalStateException("no schema version can represent " + value.getClass());

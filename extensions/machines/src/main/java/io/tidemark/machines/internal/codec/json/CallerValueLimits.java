@@ -100,8 +100,8 @@ public final class CallerValueLimits {
     }
     if (digits > MAX_DIGITS) {
       throw new CodecException(
-          "the decimal %.40s has a scale or precision of %s digits, but the limit is %s; round it",
-          number, digits, MAX_DIGITS);
+          "a decimal has a scale or precision of %s digits, but the limit is %s; round it",
+          digits, MAX_DIGITS);
     }
     return number;
   }

@@ -296,7 +296,7 @@ final class ContainerFormat implements JsonFormat {
             .orElse(null);
     Comparator<?> comparator = tag.length == 1 ? null : ContainerTypes.COMPARATORS.get(tag[1]);
     if (container == null || (tag.length > 1 && comparator == null)) {
-      throw CodecException.typeMismatch(in.currentName(), declaredClass);
+      throw CodecException.typeMismatch(declaredClass);
     }
     in.nextToken();
     Object value =
@@ -316,7 +316,7 @@ final class ContainerFormat implements JsonFormat {
   /** Reads a map's entries from a JSON object whose opening brace has been consumed. */
   private List<Object> readObject(JsonParser in) throws IOException {
     if (valueFormat == null) {
-      throw CodecException.typeMismatch("{", declaredClass);
+      throw CodecException.typeMismatch(declaredClass);
     }
     List<Object> entries = new ArrayList<>();
     for (; in.currentToken() == JsonToken.FIELD_NAME; in.nextToken()) {
@@ -331,7 +331,7 @@ final class ContainerFormat implements JsonFormat {
     if (keyFormat instanceof ScalarFormat scalarKeyFormat) {
       return scalarKeyFormat.valueOf(name);
     }
-    throw CodecException.typeMismatch(name, keyClass);
+    throw CodecException.typeMismatch(keyClass);
   }
 
   /** Reads a collection's elements, or a map's key-value pairs, from a JSON array. */

@@ -3,6 +3,7 @@ package io.tidemark.machines.internal.codec.json;
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.internal.text.Redaction;
 import io.tidemark.machines.internal.codec.schema.CodecException;
 import io.tidemark.machines.internal.codec.schema.JsonFormat;
 import io.tidemark.machines.internal.codec.schema.OpaqueClasses;
@@ -63,8 +64,8 @@ record CustomConverterFormat(
             : equality.areEqual(value, copy);
     if (!isRestored) {
       throw new CodecException(
-          "the converter for %s turns %.200s into %.200s, which is not equal to it; let the converter keep everything that equals compares",
-          converter.type().getName(), value, copy);
+          "the converter for %s turns a value into one that is not equal to it; let the converter keep everything that equals compares",
+          converter.type().getName());
     }
     storedFormat.write(storedValue, out);
   }
@@ -87,7 +88,7 @@ record CustomConverterFormat(
       // parser.
       throw new CodecException(
           "the converter for %s failed with %.300s; correct the value or the converter",
-          converter.type().getName(), e);
+          converter.type().getName(), Redaction.describe(e));
     }
     if (!expectedClass.isInstance(result)) {
       throw new CodecException(

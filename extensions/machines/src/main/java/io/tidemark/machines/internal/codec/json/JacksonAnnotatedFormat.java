@@ -10,6 +10,7 @@ import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
@@ -24,8 +25,10 @@ import io.tidemark.serialization.internal.JsonMappers;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.reflect.AnnotatedElement;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 
@@ -116,10 +119,25 @@ record JacksonAnnotatedFormat(JavaType type, boolean isUntrusted) implements Jso
     counts.values().removeIf(it -> it == 0);
     if (!counts.isEmpty()) {
       throw new CodecException(
-          "%s differs from the given JSON in %.200s; declare that with SchemaChange.convert",
-          type.getRawClass().getSimpleName(), counts.keySet());
+          "%s differs from the given JSON%s; declare that with SchemaChange.convert",
+          type.getRawClass().getSimpleName(), describeFields(json, counts.keySet()));
     }
     return value;
+  }
+
+  /** Names only fields of the class itself, because any other name can be a key of a map. */
+  private String describeFields(byte[] json, Set<String> namesWithValues) throws IOException {
+    if (Mappers.TRUSTED.getSerializationConfig().introspect(type).findJsonValueAccessor() != null) {
+      return "";
+    }
+    JsonNode fields = Mappers.TRUSTED.readTree(json);
+    List<String> names =
+        namesWithValues.stream()
+            .map(it -> it.substring(0, it.indexOf('=')))
+            .filter(fields::has)
+            .distinct()
+            .toList();
+    return names.isEmpty() ? "" : " in the fields %.200s".formatted(names);
   }
 
   /**

@@ -1,13 +1,16 @@
 package io.tidemark.machines.internal.codec.schema;
 
 import com.fasterxml.jackson.core.JsonParseException;
+import io.tidemark.internal.text.Redaction;
+import io.tidemark.internal.text.RejectedValueException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reports that an application's class or value cannot be serialized without loss, or that stored
- * JSON does not match the class that should read it.
+ * JSON does not match the class that should read it. The message reaches the log if a replay, a
+ * snapshot or a timer fails, so it must not quote the value.
  */
-public final class CodecException extends IllegalArgumentException {
+public final class CodecException extends RejectedValueException {
   /**
    * The last remedy in an error message, which works even for a class that the user cannot change.
    */
@@ -47,19 +50,14 @@ public final class CodecException extends IllegalArgumentException {
   }
 
   /** Creates the exception for a stored value that does not match its declared type. */
-  public static CodecException typeMismatch(String storedText, Class<?> declared) {
+  public static CodecException typeMismatch(Class<?> declared) {
     return new CodecException(
-        "the value '%.40s' is not a valid %s; declare a changed type with SchemaChange.convert",
-        storedText, declared.getSimpleName());
+        "the value is not a valid %s; declare a changed type with SchemaChange.convert",
+        declared.getSimpleName());
   }
 
   /** Describes a serialization failure for use in another error message. */
   public static String reasonOf(Exception failure) {
-    if (failure instanceof JsonParseException it) {
-      // Omit the line and column, which are misleading because parsers are reused across values.
-      return "invalid JSON: " + it.getOriginalMessage();
-    }
-    String message = failure.getMessage();
-    return failure instanceof CodecException && message != null ? message : failure.toString();
+    return failure instanceof JsonParseException ? "invalid JSON" : Redaction.describe(failure);
   }
 }

@@ -61,7 +61,7 @@ public interface JsonFormat {
   /** Throws unless the parser is at the given token. The error names the declared type. */
   static void expect(JsonToken token, JsonParser in, Class<?> declared) throws IOException {
     if (in.currentToken() != token) {
-      throw CodecException.typeMismatch(in.getText(), declared);
+      throw CodecException.typeMismatch(declared);
     }
   }
 

@@ -1,6 +1,7 @@
 package io.tidemark.machines.internal.codec.schema;
 
 import com.fasterxml.jackson.annotation.JsonProperty;
+import io.tidemark.internal.text.Redaction;
 import io.tidemark.machines.internal.reflect.DataFields;
 import java.lang.invoke.MethodHandles;
 import java.lang.reflect.AccessFlag;
@@ -199,7 +200,7 @@ public record ObjectInstantiator(List<Field> fields, Factory factory, boolean is
       throw new CodecException(
           "the constructor of %s fails: %s; let it accept stored values%s",
           type.getSimpleName(),
-          Objects.requireNonNullElse(e.getCause(), e),
+          Redaction.describe(Objects.requireNonNullElse(e.getCause(), e)),
           CodecException.OR_CONVERTER);
     }
     for (int i = 0; i < values.length; i++) {

@@ -186,7 +186,7 @@ public record ScalarFormat(
           String text = print.apply(value);
           if (value.getClass() != type || !value.equals(parse.apply(text))) {
             throw new CodecException(
-                "the %s %s has no exact text; store its parts", value.getClass().getName(), value);
+                "this %s has no exact text; store its parts", value.getClass().getName());
           }
           return text;
         },
@@ -250,7 +250,7 @@ public record ScalarFormat(
       value = null;
     }
     if (value == null) {
-      throw CodecException.typeMismatch(text, type);
+      throw CodecException.typeMismatch(type);
     }
     return value;
   }
@@ -311,7 +311,7 @@ public record ScalarFormat(
           case BOOLEAN -> actualToken.isBoolean();
         };
     if (!isExpectedToken) {
-      throw CodecException.typeMismatch(in.getText(), type);
+      throw CodecException.typeMismatch(type);
     }
     return valueOf(in.getText());
   }

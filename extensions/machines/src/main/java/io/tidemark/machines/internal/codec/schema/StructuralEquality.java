@@ -76,9 +76,27 @@ public final class StructuralEquality {
   public static void requireExactCopy(Object value, Object copy, String remedy) {
     if (!COPY.areEqual(value, copy)) {
       throw new CodecException(
-          "The serializer changes %s; %s.%nWritten: %.200s%nRead:    %.200s",
-          value.getClass().getSimpleName(), remedy, value, copy);
+          "The serializer changes %s%s; %s",
+          value.getClass().getSimpleName(), describeChangedFields(value, copy), remedy);
     }
+  }
+
+  private static String describeChangedFields(Object value, @Nullable Object copy) {
+    Class<?> type = value.getClass();
+    if (copy == null || copy.getClass() != type || TypeIntrospection.isPlatformClass(type)) {
+      return "";
+    }
+    List<String> names =
+        TypeIntrospection.fieldsOf(type).stream()
+            .filter(Field::trySetAccessible)
+            .filter(
+                it ->
+                    !COPY.areEqual(
+                        TypeIntrospection.readField(it, value),
+                        TypeIntrospection.readField(it, copy)))
+            .map(Field::getName)
+            .toList();
+    return names.isEmpty() ? "" : " in the fields " + names;
   }
 
   /** Returns whether two values are deeply equal, by this instance's rules for collections. */
