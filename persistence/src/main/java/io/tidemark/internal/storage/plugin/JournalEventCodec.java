@@ -105,9 +105,15 @@ final class JournalEventCodec {
     long timestamp = repr.timestamp() == 0 ? System.currentTimeMillis() : repr.timestamp();
     EntryEncoder.PayloadWriter payload;
     if (serializer instanceof ByteBufferSerializer direct) {
-      payload = new DirectPayloadWriter(direct, event);
+      payload = new DirectPayloadWriter(direct, serializer.identifier(), event);
     } else {
-      byte[] bytes = serialization.serialize(event).get();
+      byte[] bytes;
+      try {
+        bytes = serialization.serialize(event).get();
+      } catch (Exception e) {
+        SerializerFailures.redactIfFromApplication(serializer.identifier(), e);
+        throw e;
+      }
       payload = into -> into.put(bytes);
     }
     encoder.add(
@@ -124,21 +130,28 @@ final class JournalEventCodec {
   /** The serializer writes directly into the entry, and provides the checksum if it can. */
   private final class DirectPayloadWriter implements EntryEncoder.PayloadWriter {
     private final ByteBufferSerializer serializer;
+    private final int serializerId;
     private final Object event;
 
-    DirectPayloadWriter(ByteBufferSerializer serializer, Object event) {
+    DirectPayloadWriter(ByteBufferSerializer serializer, int serializerId, Object event) {
+      this.serializerId = serializerId;
       this.serializer = serializer;
       this.event = event;
     }
 
     @Override
     public void write(ByteBuffer into) {
-      Serialization$.MODULE$.withTransportInformation(
-          system,
-          () -> {
-            serializer.toBinary(event, into);
-            return null;
-          });
+      try {
+        Serialization$.MODULE$.withTransportInformation(
+            system,
+            () -> {
+              serializer.toBinary(event, into);
+              return null;
+            });
+      } catch (Exception e) {
+        SerializerFailures.redactIfFromApplication(serializerId, e);
+        throw e;
+      }
     }
 
     @Override
@@ -163,7 +176,12 @@ final class JournalEventCodec {
   }
 
   private Object deserializeEvent(StoredEntry entry) throws NotSerializableException {
-    return serialization.deserializeByteBuffer(
-        entry.payload(), entry.serializerId(), entry.manifest());
+    try {
+      return serialization.deserializeByteBuffer(
+          entry.payload(), entry.serializerId(), entry.manifest());
+    } catch (Exception e) {
+      SerializerFailures.redactIfFromApplication(entry.serializerId(), e);
+      throw e;
+    }
   }
 }

@@ -167,11 +167,16 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
 
   private SelectedSnapshot deserialize(SerializedSnapshot stored) {
     Content content = stored.content();
-    return SelectedSnapshot.create(
-        stored.metadata(),
-        serialization
-            .deserialize(content.payload(), content.serializerId(), content.manifest())
-            .get());
+    try {
+      return SelectedSnapshot.create(
+          stored.metadata(),
+          serialization
+              .deserialize(content.payload(), content.serializerId(), content.manifest())
+              .get());
+    } catch (Exception e) {
+      SerializerFailures.redactIfFromApplication(content.serializerId(), e);
+      throw e;
+    }
   }
 
   /**
@@ -237,10 +242,15 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
 
   private Content serialize(Object snapshot) throws IOException {
     Serializer serializer = serialization.serializerFor(snapshot.getClass());
-    return new Content(
-        serializer.identifier(),
-        Serializers.manifestFor(serializer, snapshot),
-        serialization.serialize(snapshot).get());
+    try {
+      return new Content(
+          serializer.identifier(),
+          Serializers.manifestFor(serializer, snapshot),
+          serialization.serialize(snapshot).get());
+    } catch (Exception e) {
+      SerializerFailures.redactIfFromApplication(serializer.identifier(), e);
+      throw e;
+    }
   }
 
   /**

@@ -2,6 +2,7 @@ package io.tidemark.internal.storage.plugin;
 
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
@@ -95,6 +96,19 @@ class JournalEventCodecTest {
     assertEquals("adapted", read.manifest());
     assertEquals("writer-1", read.writerUuid());
     assertEquals(1234, read.timestamp());
+  }
+
+  @Test
+  void the_failure_of_an_applications_serializer_does_not_quote_the_event() {
+    Exception quoting = new IllegalStateException("card-4111");
+
+    Exception failure =
+        assertThrows(
+            IllegalArgumentException.class,
+            () -> SerializerFailures.redactIfFromApplication(42, quoting));
+
+    assertEquals("java.lang.IllegalStateException", failure.getCause().getMessage());
+    assertFalse(failure.getMessage().contains("card-4111"), failure.getMessage());
   }
 
   @Test
