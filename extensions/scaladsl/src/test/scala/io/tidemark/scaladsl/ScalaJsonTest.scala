@@ -71,7 +71,12 @@ class ScalaJsonTest {
   }
 
   @Test def a_missing_field_gets_its_default(): Unit =
-    assertEquals(Order(2), read[Order]("""{"cups":2,"newer":true}"""))
+    assertEquals(Order(2), read[Order]("""{"cups":2}"""))
+
+  @Test def an_added_field_is_ignored_but_a_renamed_field_is_rejected(): Unit = {
+    assertEquals(Order(2), read[Order]("""{"cups":2,"note":null,"size":"large","newer":true}"""))
+    assertFails("[size] of Order")(read[Order]("""{"cups":2,"note":null,"cupSize":"small"}"""))
+  }
 
   @Test def a_type_that_json_cannot_restore_is_rejected(): Unit = {
     assertFails("Loose.values")(read[Loose]("""{"values":{}}"""))

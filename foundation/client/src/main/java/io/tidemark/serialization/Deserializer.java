@@ -7,8 +7,8 @@ import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectReader;
 import com.fasterxml.jackson.databind.util.ByteBufferBackedInputStream;
 import io.tidemark.serialization.internal.ActorSystemCodec;
-import io.tidemark.serialization.internal.DefaultJsonMapper;
 import io.tidemark.serialization.internal.DocumentBudget;
+import io.tidemark.serialization.internal.ExactJson;
 import io.tidemark.serialization.internal.ExpectedClassCheck;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -33,8 +33,8 @@ public interface Deserializer<T> {
    *
    * @param topic the topic from which the record was read
    * @param data the bytes between the buffer's position and limit, which must not be modified
-   * @throws Exception if the bytes are invalid. The consumer reports this as the cause of a {@link
-   *     SerializationException}
+   * @throws Exception if the bytes are invalid. The consumer reports this as the {@link
+   *     SerializationException#unredactedCause} of its exception, and does not log its message
    */
   @Nullable T deserialize(String topic, ByteBuffer data) throws Exception;
 
@@ -58,14 +58,21 @@ public interface Deserializer<T> {
   }
 
   /**
-   * Returns a deserializer that reads JSON with Jackson and ignores unknown properties. It rejects
-   * a value that would need more than about 40 MiB of heap.
+   * Returns a deserializer that reads JSON with Jackson. An object may lack fields of its class or
+   * have additional fields, but not both, because that is how a renamed field looks. The
+   * deserializer also rejects what it could not return unchanged, such as 2.9 for an integer, and a
+   * value that would need more than about 40 MiB of heap.
+   *
+   * @throws IllegalArgumentException if Jackson cannot create the type, or a class in it has
+   *     Jackson 3's annotations
    */
   static <T> Deserializer<T> json(Class<T> type) {
-    return json(type, DefaultJsonMapper.MAPPER);
+    return json(type, ExactJson.mapperForReading(type));
   }
 
-  /** Returns a deserializer that reads JSON with your own mapper, and with the same limit. */
+  /**
+   * Returns a deserializer that reads JSON with your own mapper, and with the same limit on heap.
+   */
   static <T> Deserializer<T> json(Class<T> type, ObjectMapper mapper) {
     ObjectReader reader = mapper.readerFor(type);
     return (topic, data) -> {

@@ -6,12 +6,13 @@ import akka.actor.typed.javadsl.Adapter;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.ObjectWriter;
 import io.tidemark.serialization.internal.ActorSystemCodec;
-import io.tidemark.serialization.internal.DefaultJsonMapper;
 import io.tidemark.serialization.internal.DocumentBudget;
+import io.tidemark.serialization.internal.ExactJson;
 import io.tidemark.serialization.internal.JsonMappers;
 import java.nio.ByteBuffer;
 import java.nio.CharBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
 
 /**
  * Converts a record's key or value to bytes. Implementations must be thread-safe. A null key or
@@ -56,14 +57,25 @@ public interface Serializer<T> {
 
   /**
    * Returns a serializer that writes JSON with Jackson. It includes all non-transient fields, even
-   * private fields, and writes {@code java.time} values in ISO 8601 format. Scala's options and
-   * collections fail to serialize unless Tidemark's Scala module is on the class path.
+   * private fields, and writes {@code java.time} values in ISO 8601 format. A value that is
+   * declared with a sealed type gets its class's simple name in the field {@code "@type"}. An
+   * instance of a subclass that is declared with an ordinary class fails to serialize. Scala's
+   * options and collections need Tidemark's Scala module on the class path.
+   *
+   * @throws IllegalArgumentException if {@link Deserializer#json(Class)} might not return what was
+   *     written, for example because a field is an {@code Object} or an interface that is not
+   *     sealed, or because a class has Jackson 3's annotations
    */
   static <T> Serializer<T> json(Class<T> type) {
-    return json(type, DefaultJsonMapper.MAPPER);
+    Serializer<T> serializer = json(type, ExactJson.mapperForWriting(type));
+    Consumer<Object> subclassCheck = ExactJson.subclassCheckFor(type);
+    return (topic, data) -> {
+      subclassCheck.accept(data);
+      return serializer.serialize(topic, data);
+    };
   }
 
-  /** Returns a serializer that writes JSON with your own mapper. */
+  /** Returns a serializer that writes JSON with your own mapper, without checking the type. */
   static <T> Serializer<T> json(Class<T> type, ObjectMapper mapper) {
     // A writer for the declared type would leave out the fields of a subclass.
     ObjectWriter writer =

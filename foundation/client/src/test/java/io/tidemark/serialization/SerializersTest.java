@@ -3,6 +3,7 @@ package io.tidemark.serialization;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
 import static org.junit.jupiter.api.Assertions.assertNull;
 import static org.junit.jupiter.api.Assertions.assertThrows;
@@ -15,6 +16,8 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.internal.KeyValueSerialization;
 import io.tidemark.internal.wire.ControlMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.lang.annotation.Retention;
 import java.lang.annotation.RetentionPolicy;
 import java.nio.ByteBuffer;
@@ -100,7 +103,8 @@ class SerializersTest {
 
   @Test
   void json_deserialization_ignores_unknown_properties() throws Exception {
-    ByteBuffer newer = UTF_8.encode("{\"customer\":\"c-7\",\"colour\":\"red\"}");
+    ByteBuffer newer =
+        UTF_8.encode("{\"customer\":\"c-7\",\"at\":null,\"note\":null,\"colour\":\"red\"}");
 
     assertEquals("c-7", Deserializer.json(Order.class).deserialize("orders", newer).customer());
   }
@@ -128,7 +132,7 @@ class SerializersTest {
         assertThrows(
             SerializationException.class,
             () -> KeyValueSerialization.deserialize(RecordPart.VALUE, other, "orders", 0, 0, wish));
-    assertInstanceOf(ClassCastException.class, failure.getCause());
+    assertTrue(failure.getMessage().contains("is not for a"), failure.getMessage());
     assertInstanceOf(IllegalArgumentException.class, failureOf(other, "short").getCause());
     assertInstanceOf(IllegalArgumentException.class, failureOf(other, "much too long").getCause());
   }
@@ -146,11 +150,61 @@ class SerializersTest {
     assertEquals("orders", failure.topic());
     assertEquals(3, failure.partition());
     assertEquals(17, failure.offset());
-    assertInstanceOf(JsonParseException.class, failure.getCause());
+    assertInstanceOf(JsonParseException.class, failure.unredactedCause());
     assertEquals(1, failure.getMessage().lines().count(), failure.getMessage());
     assertTrue(
         failure.getMessage().startsWith("the key of a record of orders-3 at offset 17 cannot be"),
         failure.getMessage());
+  }
+
+  private static String stackTraceOf(Throwable failure) {
+    StringWriter text = new StringWriter();
+    failure.printStackTrace(new PrintWriter(text));
+    return text.toString();
+  }
+
+  @Test
+  void a_stack_trace_has_the_kinds_of_the_failures_but_not_the_records_contents() {
+    Deserializer<String> own =
+        (_, data) -> {
+          String text = UTF_8.decode(data).toString();
+          Exception failure = new IllegalStateException(text, new NumberFormatException(text));
+          failure.addSuppressed(new IllegalStateException(text));
+          throw failure;
+        };
+
+    String ofOwn = stackTraceOf(failureOf(own, "card-4111"));
+    String ofJson =
+        stackTraceOf(failureOf(Deserializer.json(Order.class), "{\"at\":\"card-4111\"}"));
+
+    assertTrue(
+        ofOwn.contains("IllegalStateException, caused by java.lang.NumberFormatException"), ofOwn);
+    assertTrue(ofJson.contains("InvalidFormatException"), ofJson);
+    assertFalse((ofOwn + ofJson).contains("card-4111"), ofOwn + ofJson);
+  }
+
+  @Test
+  void an_error_of_a_deserializer_and_the_failure_of_a_serializer_do_not_quote_the_value() {
+    Deserializer<String> asserting =
+        (_, data) -> {
+          throw new AssertionError(UTF_8.decode(data));
+        };
+    Serializer<String> rejecting =
+        (_, data) -> {
+          throw new IllegalArgumentException(data);
+        };
+
+    String traces =
+        stackTraceOf(
+                assertThrows(
+                    IllegalStateException.class,
+                    () -> roundTrip(Serializer.string(), asserting, "card-4111")))
+            + stackTraceOf(
+                assertThrows(
+                    SerializationException.class,
+                    () -> roundTrip(rejecting, asserting, "card-4111")));
+
+    assertFalse(traces.contains("card-4111"), traces);
   }
 
   @Test
@@ -162,7 +216,7 @@ class SerializersTest {
                 KeyValueSerialization.serialize(
                     RecordPart.VALUE, Serializer.string(), "orders", -1, "\ud800"));
 
-    assertInstanceOf(CharacterCodingException.class, failure.getCause());
+    assertInstanceOf(CharacterCodingException.class, failure.unredactedCause());
     assertEquals(-1, failure.offset());
     assertTrue(
         failure.getMessage().startsWith("the value of a record for topic orders cannot be seri"),
@@ -228,8 +282,8 @@ class SerializersTest {
   }
 
   @Test
-  void json_keeps_the_fields_of_a_subclass() throws Exception {
-    ByteBuffer json = Serializer.json(Cup.class).serialize("orders", new LargeCup());
+  void json_keeps_the_fields_of_a_declared_subclass() throws Exception {
+    ByteBuffer json = Serializer.json(LargeCup.class).serialize("orders", new LargeCup());
 
     assertEquals("{\"tea\":null,\"ounces\":20}", UTF_8.decode(json).toString());
   }
@@ -243,14 +297,8 @@ class SerializersTest {
 
   @Test
   void json_rejects_a_scala_option_and_names_the_module_that_it_needs() {
-    Note note = new Note(scala.Option.apply("hot"));
-
-    SerializationException failure =
-        assertThrows(
-            SerializationException.class,
-            () ->
-                KeyValueSerialization.serialize(
-                    RecordPart.VALUE, Serializer.json(Note.class), "orders", -1, note));
+    Exception failure =
+        assertThrows(IllegalArgumentException.class, () -> Serializer.json(Note.class));
 
     assertTrue(failure.getMessage().contains("DefaultScalaModule"), failure.getMessage());
   }

@@ -15,12 +15,13 @@ import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
 import com.fasterxml.jackson.datatype.jdk8.Jdk8Module;
 import com.fasterxml.jackson.datatype.jsr310.JavaTimeModule;
 import com.fasterxml.jackson.module.paramnames.ParameterNamesModule;
+import io.tidemark.internal.text.RejectedValueException;
 
 /**
- * Creates the Jackson mappers for the JSON keys and values of producers and consumers, and for
- * state machine classes with Jackson annotations. The mappers include private fields, write times
- * as text, and ignore unknown properties, so that a consumer can read records from a newer
- * producer.
+ * Has the Jackson settings that {@link ExactJson} shares with the format of state machine classes
+ * with Jackson annotations. The mappers include private fields, write times as text, and ignore
+ * unknown properties, so that a consumer can read records from a newer producer. State machines
+ * compare their stored JSON with what they would write, so these settings must not change.
  */
 public final class JsonMappers {
   private JsonMappers() {}
@@ -51,6 +52,11 @@ public final class JsonMappers {
     }
   }
 
+  static boolean isFromJdk(Class<?> type) {
+    ClassLoader loader = type.getClassLoader();
+    return loader == null || loader.equals(ClassLoader.getPlatformClassLoader());
+  }
+
   /**
    * Rejects Scala's options and collections if Scala support is missing, because the mapper would
    * write them in a form that it cannot read back.
@@ -61,7 +67,7 @@ public final class JsonMappers {
         SerializationConfig config, BeanDescription bean, JsonSerializer<?> serializer) {
       String name = bean.getBeanClass().getName();
       if (name.startsWith("scala.") && ScalaSupport.FOUND.isEmpty()) {
-        throw new IllegalArgumentException(
+        throw new RejectedValueException(
             name
                 + " needs Jackson's Scala module. Add the dependency tidemark-scaladsl_2.13"
                 + " (or _3), or register"

@@ -1,0 +1,69 @@
+package io.tidemark.serialization.internal;
+
+import com.fasterxml.jackson.annotation.JsonTypeInfo;
+import com.fasterxml.jackson.databind.BeanDescription;
+import com.fasterxml.jackson.databind.BeanProperty;
+import com.fasterxml.jackson.databind.JavaType;
+import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.JsonSerializer;
+import com.fasterxml.jackson.databind.SerializationConfig;
+import com.fasterxml.jackson.databind.SerializerProvider;
+import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
+import com.fasterxml.jackson.databind.ser.BeanSerializer;
+import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
+import io.tidemark.internal.text.RejectedValueException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Refuses to write a {@code Dog} that is in a field of the ordinary class {@code Animal}, because
+ * it would be read as an {@code Animal}. Jackson selects a serializer once for each field and
+ * class, so the check adds nothing to the cost of a value.
+ */
+final class SubclassCheck extends BeanSerializerModifier {
+  @Override
+  public JsonSerializer<?> modifySerializer(
+      SerializationConfig config, BeanDescription bean, JsonSerializer<?> serializer) {
+    Class<?> superclass = bean.getBeanClass().getSuperclass();
+    boolean isSubclass = superclass != null && !JsonMappers.isFromJdk(superclass);
+    return isSubclass && serializer.getClass() == BeanSerializer.class
+        ? new Checked((BeanSerializer) serializer)
+        : serializer;
+  }
+
+  /** Creates the exception for a value whose class would not be known when it is read. */
+  static RejectedValueException rejection(Class<?> actual, Class<?> declared) {
+    return new RejectedValueException(
+        "a %s is declared as %s, and would not be read as what it is; declare its own class, or a sealed type that permits it"
+            .formatted(actual.getName(), declared.getSimpleName()));
+  }
+
+  private static final class Checked extends BeanSerializer {
+    Checked(BeanSerializer serializer) {
+      super(serializer);
+    }
+
+    @Override
+    public JsonSerializer<?> createContextual(
+        SerializerProvider provider, @Nullable BeanProperty property) throws JsonMappingException {
+      if (property != null && !hasAnnotationForItsClass(property.getMember())) {
+        JavaType declared = property.getType();
+        while (declared.getContentType() != null) {
+          declared = declared.getContentType();
+        }
+        if (!declared.hasRawClass(handledType())
+            && declared.isTypeOrSuperTypeOf(handledType())
+            && declared.isConcrete()
+            && !declared.isJavaLangObject()
+            && provider.findTypeSerializer(declared) == null) {
+          throw rejection(handledType(), declared.getRawClass());
+        }
+      }
+      return super.createContextual(provider, property);
+    }
+
+    private static boolean hasAnnotationForItsClass(@Nullable AnnotatedMember member) {
+      return member != null
+          && (member.hasAnnotation(JsonTypeInfo.class) || SealedTypeNames.hasOwnFormat(member));
+    }
+  }
+}
