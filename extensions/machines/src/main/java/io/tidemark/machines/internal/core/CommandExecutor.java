@@ -18,6 +18,7 @@ import io.tidemark.machines.internal.core.timers.TimerScheduler;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,10 +139,12 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
    * Everything that a command's handlers have produced, before any of it is appended.
    *
    * @param states the state after each event
+   * @param changeHashes the hash of what each event has changed
    */
   private record CommandEffects<S>(
       List<Payload> events,
       List<MachineState<S>> states,
+      List<OptionalInt> changeHashes,
       Deletion deletion,
       List<ListRecord> listChanges,
       List<TimerRecord> timers,
@@ -166,12 +169,15 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
     MachineLogic.Decision<S> decision =
         logic.decide(machine.requireState(), command, commandContext);
     List<MachineState<S>> states = new ArrayList<>(decision.events().size());
+    List<OptionalInt> changeHashes = new ArrayList<>(decision.events().size());
     MachineState<S> after = machine;
     for (Payload event : decision.events()) {
+      MachineState<S> before = after;
       after =
           after.afterEvent(
               log.nextOffset() + states.size(), event, logic.apply(after.requireState(), event));
       states.add(after);
+      changeHashes.add(after.changeHashSince(before));
     }
     List<TimerRecord> timerChanges = new ArrayList<>();
     for (MachineLogic.Timer timer : decision.timers()) {
@@ -191,7 +197,7 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
       store.requireUnmodified(after);
     }
     return new CommandEffects<>(
-        decision.events(), states, deletion, listChanges, timerChanges, reply);
+        decision.events(), states, changeHashes, deletion, listChanges, timerChanges, reply);
   }
 
   /** Returns an upper bound for the records' size, assuming 3 bytes of UTF-8 per character. */
@@ -221,7 +227,12 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
   private MachineState<S> appendEffects(MachineState<S> before, CommandEffects<S> effects) {
     MachineState<S> machine = before;
     for (int i = 0; i < effects.events().size(); i++) {
-      machine = writer.appendEvent(machine, effects.events().get(i), effects.states().get(i));
+      machine =
+          writer.appendEvent(
+              machine,
+              effects.events().get(i),
+              effects.states().get(i),
+              effects.changeHashes().get(i));
     }
     effects.timers().forEach(scheduler::append);
     parts.lists.append(effects.listChanges());

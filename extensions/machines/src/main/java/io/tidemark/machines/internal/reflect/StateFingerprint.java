@@ -22,7 +22,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * that applies the event compares it with the hash of its own state (M16). The algorithm is thus
  * part of the storage format and must not change. To bound the cost, the hash usually covers about
  * 64 values and sometimes 4,096, and a collection that exceeds this budget contributes only its
- * size.
+ * size. {@link StateChangeHash} covers what an event changes in such a state.
  *
  * <p>Invariant: equal contents give the same hash in every JVM, regardless of collection classes
  * and of the order of sets, maps and fields. Fields that are null, zero or empty do not contribute.
@@ -70,15 +70,23 @@ public final class StateFingerprint {
    * @param eventCount the number of events applied to the state machine, which selects the budget
    */
   public static int of(Object state, long eventCount, ValueConverters converters) {
+    return new StateFingerprint(budgetAfter(eventCount), converters).visit(state);
+  }
+
+  private static int budgetAfter(long eventCount) {
     boolean usesLargeBudget =
         eventCount < LARGE_BUDGET_INTERVAL || eventCount % LARGE_BUDGET_INTERVAL == 0;
-    return new StateFingerprint(usesLargeBudget ? LARGE_BUDGET : DEFAULT_BUDGET, converters)
-        .visit(state);
+    return usesLargeBudget ? LARGE_BUDGET : DEFAULT_BUDGET;
   }
 
   /** Returns whether the fingerprint leaves out a part of the state even with the larger budget. */
   public static boolean isPartial(Object state, ValueConverters converters) {
-    StateFingerprint fingerprint = new StateFingerprint(LARGE_BUDGET, converters);
+    return isPartial(state, 0, converters);
+  }
+
+  /** Returns whether the fingerprint after this number of events leaves out a part of the state. */
+  public static boolean isPartial(Object state, long eventCount, ValueConverters converters) {
+    StateFingerprint fingerprint = new StateFingerprint(budgetAfter(eventCount), converters);
     fingerprint.visit(state);
     return fingerprint.hasSkipped;
   }

@@ -9,16 +9,20 @@ import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.SchemaChange;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.BiFunction;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.pcollections.HashTreePMap;
+import org.pcollections.PMap;
 
 /** What a starting replica finds when it compares its states with the previous release's. */
 class ReleaseCheckTest {
-  /** More values than the hash in an event covers. */
+  /** More values than the fingerprint in an event covers. */
   private static final int LARGE = 5_000;
 
   record Pay(long amount) implements Command<Object, Boolean> {}
@@ -26,6 +30,8 @@ class ReleaseCheckTest {
   record Paid(long amount) {}
 
   record Ledger(List<Long> balances) {}
+
+  record Accounts(PMap<Long, Long> cents) {}
 
   record Book(List<Long> cents, String currency) {}
 
@@ -62,6 +68,28 @@ class ReleaseCheckTest {
                 .addField(Book.class, "currency", "EUR"));
   }
 
+  /** Changes only the order of a large list, which the hashes in events do not cover. */
+  private static MachineType<Paid, Object> rotating(int distance) {
+    return type(
+        new Ledger(LongStream.range(0, LARGE).boxed().toList()),
+        (ledger, _) -> {
+          List<Long> rotated = new ArrayList<>(ledger.balances());
+          Collections.rotate(rotated, distance);
+          return new Ledger(rotated);
+        });
+  }
+
+  /** Takes each payment and a fee from one of many accounts. */
+  private static MachineType<Paid, Object> accounts(long fee) {
+    PMap<Long, Long> opened = HashTreePMap.empty();
+    for (long number = 0; number < LARGE; number++) {
+      opened = opened.plus(number, 1_000L);
+    }
+    return type(
+        new Accounts(opened),
+        (all, amount) -> new Accounts(all.cents().plus(7L, all.cents().get(7L) - amount - fee)));
+  }
+
   private void pay(long amount) {
     assertThat(partition.run("anna", new Pay(amount)).value()).isNotNull();
     partition.settle();
@@ -85,10 +113,10 @@ class ReleaseCheckTest {
   }
 
   @Test
-  void a_changed_handler_fails_the_check_and_its_large_state_is_named_and_not_served() {
-    payWith(ledgers(LARGE, 0));
+  void a_change_that_no_hash_covers_fails_the_check_and_its_state_is_named_and_not_served() {
+    payWith(rotating(1));
 
-    assertThat(deploy(ledgers(LARGE, 1))).isEqualTo(FAILED);
+    assertThat(deploy(rotating(2))).isEqualTo(FAILED);
 
     assertThat(partition.host.status().problems().get("anna")).contains("events [Paid]");
     assertThat(partition.run("anna", new Pay(1)).reason()).contains("new event class");
@@ -118,10 +146,27 @@ class ReleaseCheckTest {
   }
 
   @Test
+  void after_a_crash_a_change_of_one_entry_in_a_large_map_fails_the_check() {
+    payWith(accounts(0));
+
+    assertThat(deployAfterCrash(accounts(10))).isEqualTo(FAILED);
+    assertThat(partition.run("anna", new Pay(1)).reason()).contains("new event class");
+    assertThat(deployAfterCrash(accounts(0))).isEqualTo(PASSED);
+  }
+
+  @Test
+  void after_a_crash_a_changed_handler_of_a_large_copied_list_fails_the_check() {
+    payWith(ledgers(LARGE, 0));
+
+    assertThat(deployAfterCrash(ledgers(LARGE, 1).withVersion(2))).isEqualTo(FAILED);
+    assertThat(deployAfterCrash(books(LARGE, 0))).isEqualTo(PASSED);
+  }
+
+  @Test
   void a_start_without_a_sample_is_logged_once_and_shown_in_the_status() {
     payWith(ledgers(LARGE, 0));
 
-    assertThat(deployAfterCrash(ledgers(LARGE, 1))).isEqualTo(PASSED);
+    assertThat(deployAfterCrash(ledgers(LARGE, 0))).isEqualTo(PASSED);
     partition.settle();
 
     assertThat(partition.warnings)
@@ -175,6 +220,31 @@ class ReleaseCheckTest {
     payWith(ledgers(1, 0));
     var throwing = type(new Ledger(List.of(0L)), (ledger, amount) -> List.<Ledger>of().get(0));
     assertThat(deploy(throwing.withVersion(2))).isEqualTo(FAILED);
+  }
+
+  interface Before {
+    record Noted(String card) {}
+  }
+
+  interface After {
+    record Noted(long card) {}
+  }
+
+  private static <E> MachineType<E, Object> noting(Class<E> eventClass, E event) {
+    return MachineType.<E, Object>of("wallets", new Ledger(List.of()))
+        .onCommand(Pay.class, (_, _, effects) -> effects.persist(event).thenReply(_ -> true))
+        .onEvent(eventClass, (_, _) -> new Ledger(List.of(1L)));
+  }
+
+  @Test
+  void the_log_names_the_field_of_an_unreadable_event_but_not_its_value() {
+    partition.lead(noting(Before.Noted.class, new Before.Noted("4111-1111")));
+    pay(100);
+
+    partition.leadAfterShutdown(noting(After.Noted.class, new After.Noted(1)).withVersion(2));
+    partition.settle();
+
+    assertThat(partition.warnings.toString()).contains("field 'card'").doesNotContain("4111-1111");
   }
 
   @Test
@@ -247,7 +317,7 @@ class ReleaseCheckTest {
 
   @Test
   void a_large_state_that_differs_from_an_older_versions_is_noticed_at_its_snapshot() {
-    assertThat(divergencesAtSnapshot(ledgers(LARGE, 0), ledgers(LARGE, 1).withVersion(2))).isOne();
+    assertThat(divergencesAtSnapshot(rotating(1), rotating(2).withVersion(2))).isOne();
   }
 
   @Test

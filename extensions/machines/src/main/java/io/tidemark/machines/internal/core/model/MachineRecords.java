@@ -10,6 +10,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -76,8 +77,10 @@ public final class MachineRecords {
    * save space, it shares the header that links to the previous record.
    *
    * @param version the version of the state machine type that the leader ran
+   * @param changeHash the hash of what the event has changed, if the fingerprint covers only a part
+   *     of the state. It comes last, where a node that does not know it ignores it
    */
-  public record StateCheck(int version, int fingerprint) {}
+  public record StateCheck(int version, int fingerprint, OptionalInt changeHash) {}
 
   private MachineRecords() {}
 
@@ -121,8 +124,9 @@ public final class MachineRecords {
    */
   public static List<Header> eventHeaders(StreamLinkHeader link, String type, StateCheck check) {
     ByteBuffer fields =
-        link.encode(Integer.BYTES + Varint.MAX_INT_BYTES).putInt(check.fingerprint());
+        link.encode(2 * Integer.BYTES + Varint.MAX_INT_BYTES).putInt(check.fingerprint());
     Varint.put(fields, check.version());
+    check.changeHash().ifPresent(fields::putInt);
     return List.of(
         new Header(EVENT_TYPE_HEADER, key(type)),
         new Header(KeepFromHeader.KEEP_ALL, fields.flip()));
@@ -132,7 +136,14 @@ public final class MachineRecords {
   public static StateCheck stateCheckOf(List<Header> headers) {
     FieldReader fields = StreamLinkHeader.extraFields(headers);
     int fingerprint = fields.readFixedInt();
-    return new StateCheck((int) fields.readVarlong(), fingerprint);
+    int version = (int) fields.readVarlong();
+    ByteBuffer rest = fields.remainingBytes();
+    return new StateCheck(
+        version,
+        fingerprint,
+        rest.remaining() < Integer.BYTES
+            ? OptionalInt.empty()
+            : OptionalInt.of(rest.getInt(rest.position())));
   }
 
   /**

@@ -10,9 +10,11 @@ import io.tidemark.machines.internal.core.model.MachineSettings;
 import io.tidemark.machines.internal.core.model.MachineState;
 import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.machines.internal.reflect.HeapSizeEstimator;
+import io.tidemark.machines.internal.reflect.StateChangeHash;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -214,10 +216,15 @@ final class MachineInstance<S> {
     if (fault != null) {
       return;
     }
+    MachineState<S> before = current;
+    boolean differs;
     try {
       current =
           MachineFailure.runGuarded(
-              () -> current.afterEvent(offset, event, logic.apply(current.requireState(), event)));
+              () -> before.afterEvent(offset, event, logic.apply(before.requireState(), event)));
+      differs =
+          logic.settings().expectsSameFingerprintsAs(check.version())
+              && MachineFailure.runGuarded(() -> differsFromLeader(before, check));
     } catch (MachineFailure e) {
       markUnavailable("its event %s at offset %s failed".formatted(event.type(), offset), e);
       return;
@@ -225,12 +232,24 @@ final class MachineInstance<S> {
     if (check.version() != logic.settings().version()) {
       current = current.withOtherVersion(check.version());
     }
-    if (check.fingerprint() != current.fingerprint()
-        && logic.settings().expectsSameFingerprintsAs(check.version())) {
+    if (differs) {
       markDiverged(
           "its state after the event %s at offset %s differed from the leader's, which ran version %s. %s"
               .formatted(event.type(), offset, check.version(), DIVERGENCE_ADVICE));
     }
+  }
+
+  /** Returns whether the step from the given state to the current one was not the leader's. */
+  private boolean differsFromLeader(MachineState<S> before, MachineRecords.StateCheck check) {
+    if (check.fingerprint() != current.fingerprint()) {
+      return true;
+    }
+    if (check.changeHash().isEmpty()) {
+      return false;
+    }
+    OptionalInt changeHash =
+        StateChangeHash.of(before.requireState(), current.requireState(), logic.converters());
+    return changeHash.isPresent() && !changeHash.equals(check.changeHash());
   }
 
   /**

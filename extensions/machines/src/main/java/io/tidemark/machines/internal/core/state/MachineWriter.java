@@ -17,6 +17,7 @@ import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,12 +97,13 @@ public final class MachineWriter<S> {
   }
 
   /**
-   * Appends an event with a link to the previous record and a hash of the resulting state, and
-   * returns that state.
+   * Appends an event with a link to the previous record and the hashes of its result, and returns
+   * the resulting state.
    */
-  public MachineState<S> appendEvent(MachineState<S> before, Payload event, MachineState<S> after) {
+  public MachineState<S> appendEvent(
+      MachineState<S> before, Payload event, MachineState<S> after, OptionalInt changeHash) {
     MachineRecords.StateCheck check =
-        new MachineRecords.StateCheck(logic.settings().version(), after.fingerprint());
+        new MachineRecords.StateCheck(logic.settings().version(), after.fingerprint(), changeHash);
     StreamLinkHeader link = new StreamLinkHeader(before.offset(), after.sequenceNumber());
     return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type(), check));
   }

@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  * previous process's {@link StateSample} up to the sampled offset, and compares the whole states. A
  * replica that has crashed or has an empty disk may have no sample, so the check also fails if a
  * state machine that is loaded during the start differs from the hashes in its events (M16). Those
- * hashes leave out large collections, so a check that passes without a current sample tells the
- * operator.
+ * hashes cannot be compared across a schema change, so a check that passes without a current sample
+ * tells the operator.
  *
  * <p>Invariant: the status changes only once. A failure is final even if the leader repairs the
  * affected state machines, because they are only examples of what the release would change.
@@ -164,7 +164,7 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
       status = ReleaseCheckStatus.PASSED;
       if (hasPassedWithoutSample()) {
         context.warn(
-            "the release check had no current sample of states, as after a crash or with a new disk, and the hashes in events leave out large collections. If the code is unchanged, there is nothing to do. If this start also changed an event handler, confirmed states may have changed: stop all nodes, and start the previous release with \"%s\" in %s"
+            "the release check had no current sample of states, as after a crash or with a new disk, and could only compare the hashes in events, which a SchemaChange makes incomparable. If the code is unchanged, there is nothing to do. If this start changed both the schema and an event handler, confirmed states may have changed: stop all nodes, and start the previous release with \"%s\" in %s"
                 .formatted(logic.name(), ReleaseCompatibility.SKIP_SETTING));
       }
     }

@@ -34,6 +34,7 @@ import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -153,7 +154,7 @@ class MachineInstanceTest {
   private void event(String letter) {
     leaders += letter;
     MachineRecords.StateCheck check =
-        new MachineRecords.StateCheck(1, StateFingerprint.of(leaders, 0));
+        new MachineRecords.StateCheck(1, StateFingerprint.of(leaders, 0), OptionalInt.empty());
     apply(letter, MachineRecords.eventHeaders(link(), "letter", check));
   }
 
@@ -265,7 +266,8 @@ class MachineInstanceTest {
       writer.appendEvent(
           MachineState.of(id, -1, 0, "", ValueConverters.NONE),
           new Payload("", LengthPrefixedList.EMPTY),
-          MachineState.of(id, next, 1, "x", ValueConverters.NONE));
+          MachineState.of(id, next, 1, "x", ValueConverters.NONE),
+          OptionalInt.empty());
     }
 
     assertEquals(List.of(0L, 2L), replaced);
