@@ -93,6 +93,8 @@
     <jspecify.version>1.0.1</jspecify.version>
     <pcollections.version>5.0.0</pcollections.version>
     <jackson.version>2.23.1</jackson.version>
+    <!-- Only for the tests of applications that use Jackson 3. -->
+    <jackson3.version>3.3.1</jackson3.version>
     <zstd.version>1.6.0-3</zstd.version>
     <lz4.version>1.17.1</lz4.version>
     <snappy.version>1.1.10.13</snappy.version>

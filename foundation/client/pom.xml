@@ -97,7 +97,47 @@
           <artifactId>kafka-clients</artifactId>
           <scope>test</scope>
         </dependency>
+        <dependency>
+          <groupId>tools.jackson.core</groupId>
+          <artifactId>jackson-databind</artifactId>
+          <version>${jackson3.version}</version>
+          <scope>test</scope>
+        </dependency>
       </dependencies>
     </profile>
+    <!-- akka -->
+    <profile>
+      <!-- Repeats the tests of JSON with the oldest supported Jackson, which Akka's serializer brings. -->
+      <id>long</id>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>oldest-jackson</id>
+                <goals>
+                  <goal>test</goal>
+                </goals>
+                <configuration>
+                  <test>ExactJsonTest,JsonPropertiesTest</test>
+                  <groups>!long</groups>
+                  <reportNameSuffix>oldest-jackson</reportNameSuffix>
+                  <classpathDependencyExcludes>com.fasterxml.jackson.*:*</classpathDependencyExcludes>
+                  <additionalClasspathDependencies>
+                    <dependency>
+                      <groupId>com.typesafe.akka</groupId>
+                      <artifactId>akka-serialization-jackson_${scala.binary}</artifactId>
+                      <version>${akka.version}</version>
+                    </dependency>
+                  </additionalClasspathDependencies>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <!-- /akka -->
   </profiles>
 </project>

@@ -32,6 +32,7 @@ class DocExamplesTest {
     "how-to/topics.md, OperatingExamplesTest, 4",
     "reference/node.md, OperatingExamplesTest, 3",
     "how-to/producing.md, ProducingExamplesTest, 8",
+    "how-to/json.md, Jackson3Test, 1",
     "how-to/transactions.md, TransactionsExamplesTest, 2",
     "how-to/state-machines.md, StateMachinesExamplesTest, 6",
     "how-to/recipes.md, StateMachinesExamplesTest, 4",
