@@ -198,7 +198,8 @@ class MachineTestKitTest {
               () ->
                   MachineTestKit.simulate(
                       LIST, random -> new Add(128), (before, after) -> true, 1, system));
-      assertTrue(found.getMessage().contains("changes Added in the fields [number]"), found::getMessage);
+      assertTrue(
+          found.getMessage().contains("changes Added in the fields [number]"), found::getMessage);
     } finally {
       system.terminate();
     }

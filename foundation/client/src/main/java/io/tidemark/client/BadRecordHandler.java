@@ -24,10 +24,9 @@ import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 
 /**
- * Handles the records that one consumer stream or {@link Table} cannot deserialize, so that reading
- * can continue. It logs the failures, at most one per second. For a consumer with {@code
- * bad-records = dead-letter}, it also copies the records to the dead-letter topic. This class is
- * not thread-safe.
+ * Handles the records that one consumer stream cannot deserialize, so that reading can continue. It
+ * logs the failures, at most one per second. For a consumer with {@code bad-records = dead-letter},
+ * it also copies the records to the dead-letter topic. This class is not thread-safe.
  */
 final class BadRecordHandler {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);

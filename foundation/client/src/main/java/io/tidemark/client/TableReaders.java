@@ -1,6 +1,5 @@
 package io.tidemark.client;
 
-import static java.util.Objects.requireNonNullElse;
 
 import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.ReaderActor.FetchResult;
@@ -161,7 +160,7 @@ final class TableReaders<K, V> {
       return KeyValueSerialization.deserialize(
           part, deserializer, topic, record.partition(), record.offset(), copyOf(data));
     } catch (SerializationException e) {
-      failure = requireNonNullElse(e.getCause(), e);
+      failure = e.unredactedCause();
     } catch (IllegalStateException e) {
       // Of all errors, only this one is caused by a single record, which is nested too deeply.
       if (!(e.getCause() instanceof StackOverflowError overflow)) {

@@ -1,20 +1,20 @@
 package io.tidemark.serialization.internal;
 
-import com.fasterxml.jackson.databind.module.SimpleKeyDeserializers;
-import com.fasterxml.jackson.databind.DeserializationContext;
-import com.fasterxml.jackson.databind.KeyDeserializer;
-import java.time.ZonedDateTime;
 import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
+import com.fasterxml.jackson.databind.KeyDeserializer;
 import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
 import com.fasterxml.jackson.databind.cfg.CoercionInputShape;
+import com.fasterxml.jackson.databind.module.SimpleKeyDeserializers;
 import com.fasterxml.jackson.databind.module.SimpleModule;
 import com.fasterxml.jackson.databind.ser.std.BeanSerializerBase;
 import com.fasterxml.jackson.databind.type.LogicalType;
+import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -61,8 +61,10 @@ public final class ExactJson {
         new SimpleModule("tidemark-exact-json") {
           @Override
           public void setupModule(SetupContext context) {
-            context.addKeyDeserializers(new SimpleKeyDeserializers().addDeserializer(ZonedDateTime.class, new ZonedKeyDeserializer()));
- context.appendAnnotationIntrospector(new SealedTypeNames());
+            context.addKeyDeserializers(
+                new SimpleKeyDeserializers()
+                    .addDeserializer(ZonedDateTime.class, new ZonedKeyDeserializer()));
+            context.appendAnnotationIntrospector(new SealedTypeNames());
             context.addBeanSerializerModifier(new SubclassCheck());
             context.addBeanDeserializerModifier(new ExactScalars());
             context.addBeanDeserializerModifier(
