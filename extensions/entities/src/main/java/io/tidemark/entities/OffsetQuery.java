@@ -1,5 +1,7 @@
 package io.tidemark.entities;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.NotUsed;
 import akka.persistence.query.Offset;
 import akka.persistence.query.TimestampOffset;
@@ -170,7 +172,8 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
                       .thenCombine(
                           deletions.current(),
                           (elementFactories, baselines) -> {
-                            JournalOffset previous = position.get().withBaselines(baselines);
+                            JournalOffset previous =
+                                requireNonNull(position.get()).withBaselines(baselines);
                             position.set(
                                 previous.withPosition(
                                     scanResult.partition(), scanResult.nextPosition(), 0));

@@ -302,7 +302,7 @@ final class PartitionFeed {
    */
   void markFinished(Fetched fetched) {
     if (commitsOffsets
-        && emittedPosition.get().offset() < fetched.end().offset()
+        && requireNonNull(emittedPosition.get()).offset() < fetched.end().offset()
         && tryAdvanceTo(fetched.end())) {
       markSkipped(fetched.end(), fetched.materialization());
     }

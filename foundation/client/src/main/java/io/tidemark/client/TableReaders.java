@@ -1,6 +1,5 @@
 package io.tidemark.client;
 
-
 import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.ReaderActor.FetchResult;
 import io.tidemark.client.internal.KeyValueSerialization;

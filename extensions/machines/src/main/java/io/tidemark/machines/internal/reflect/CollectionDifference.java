@@ -6,7 +6,6 @@ import java.util.Comparator;
 import java.util.IdentityHashMap;
 import java.util.Iterator;
 import java.util.List;
-import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.Set;
@@ -51,7 +50,7 @@ final class CollectionDifference {
   private static final int MAX_UNKNOWN_SIZE = 1_024;
 
   private final WorkBudget budget;
-  private final Map<@Nullable Object, Surplus> surplusByKey = new IdentityHashMap<>();
+  private final IdentityHashMap<@Nullable Object, Surplus> surplusByKey = new IdentityHashMap<>();
   private int itemCount;
 
   private CollectionDifference(WorkBudget budget) {
@@ -114,7 +113,7 @@ final class CollectionDifference {
       List<CollectionParts.Node> oldRoots, List<CollectionParts.Node> newRoots) {
     Queue<CollectionParts.Node> largestFirst =
         new PriorityQueue<>(Comparator.comparingInt(CollectionParts.Node::rank).reversed());
-    Map<Object, Integer> signs = new IdentityHashMap<>();
+    IdentityHashMap<Object, Integer> signs = new IdentityHashMap<>();
     oldRoots.forEach(it -> reach(it, REMOVED, signs, largestFirst));
     newRoots.forEach(it -> reach(it, ADDED, signs, largestFirst));
     while (!largestFirst.isEmpty()) {
@@ -130,7 +129,7 @@ final class CollectionDifference {
   private static void reach(
       CollectionParts.Node node,
       int sign,
-      Map<Object, Integer> signs,
+      IdentityHashMap<Object, Integer> signs,
       Queue<CollectionParts.Node> largestFirst) {
     signs.merge(node.identity(), sign, Integer::sum);
     largestFirst.add(node);
