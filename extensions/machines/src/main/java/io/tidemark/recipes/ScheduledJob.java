@@ -56,6 +56,7 @@ public final class ScheduledJob {
 
   private static final Duration LOCK_TIME_TO_LIVE = Duration.ofSeconds(10);
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+  private static final Duration DISCARD_POLL_INTERVAL = Duration.ofSeconds(2);
 
   /**
    * Describes one run of a job. Do not implement this interface, because later releases may add
@@ -248,9 +249,9 @@ public final class ScheduledJob {
       return replacePlan(plan, updatedPlan);
     }
     if (planAndTime.now().isBefore(plan.attemptAt())) {
-      Duration remaining = Duration.between(planAndTime.now(), plan.attemptAt());
-      return completedFuture(
-          remaining.compareTo(MAX_CHECK_INTERVAL) < 0 ? remaining : MAX_CHECK_INTERVAL);
+      return plan.hasFailed()
+          ? awaitRetryUnlessDiscarded(plan, planAndTime.now())
+          : completedFuture(timeUntil(plan.attemptAt(), planAndTime.now(), MAX_CHECK_INTERVAL));
     }
     FencedLock lock = locks.acquireManaged(lockName(), LOCK_TIME_TO_LIVE);
     queuedClaim.set(lock);
@@ -267,6 +268,47 @@ public final class ScheduledJob {
                     : completedFuture(Duration.ZERO),
             executor)
         .whenComplete((delay, failure) -> lock.endClaim());
+  }
+
+  /**
+   * Skips a failed run during its backoff if an operator has discarded it, so that the backoff does
+   * not delay the next run. Completes with the delay until the next check.
+   */
+  private CompletionStage<Duration> awaitRetryUnlessDiscarded(Plan plan, Instant now) {
+    Plan next = Plan.firstRunAfter(plan.due(), schedule, jobStartTime);
+    Duration untilRetry = timeUntil(plan.attemptAt(), now, MAX_CHECK_INTERVAL);
+    if (now.isBefore(next.due())) {
+      return completedFuture(timeUntil(next.due(), now, untilRetry));
+    }
+    return isFailedRunParked()
+        .thenCompose(
+            isParked ->
+                isParked
+                    ? completedFuture(timeUntil(plan.attemptAt(), now, DISCARD_POLL_INTERVAL))
+                    : replacePlan(plan, next));
+  }
+
+  private CompletionStage<Boolean> isFailedRunParked() {
+    return parkedWork
+        .list()
+        .thenCompose(
+            items -> {
+              boolean isListed =
+                  items.stream()
+                      .anyMatch(
+                          it ->
+                              it.machineId().equals(name)
+                                  && it.key().equals(JobMachine.FAILED_RUN_TIMER));
+              // A new leader lists the timer only after it has failed there, but a retry finds it
+              // at once.
+              return isListed
+                  ? completedFuture(true)
+                  : parkedWork.retry(name, JobMachine.FAILED_RUN_TIMER);
+            });
+  }
+
+  private static Duration timeUntil(Instant time, Instant now, Duration limit) {
+    return time.isBefore(now.plus(limit)) ? Duration.between(now, time) : limit;
   }
 
   /**

@@ -142,6 +142,31 @@ class ScheduledJobTest {
   }
 
   @Test
+  void the_backoff_of_a_discarded_run_does_not_delay_the_next_run() throws Exception {
+    Machines machines = Machines.get(TIDEMARK.node(1));
+    var machine = machines.init(JobMachine.TYPE).refFor("report");
+    await(machine.ask(new JobMachine.Fail(JobMachine.Plan.NONE, "no server")));
+    JobMachine.Seen failed = await(machine.ask(new JobMachine.Look()));
+    Instant due = failed.now();
+    Duration backoff = Duration.ofMinutes(1);
+    var waiting = new JobMachine.Plan(due, due, due.plus(backoff), backoff, due);
+    assertTrue(await(machine.ask(new JobMachine.Replace(failed.plan(), waiting))));
+    ScheduledJob job =
+        ScheduledJob.start(
+            locks,
+            "report",
+            Schedule.every(Duration.ofMillis(10)),
+            run -> completedFuture(firstRun.complete(run.due())));
+    ParkedWork parked = machines.parkedWork("tidemark.jobs");
+
+    Awaitility.await().atMost(backoff).until(() -> await(parked.discard("report", "run")));
+
+    assertThat(await(firstRun)).isAfter(due);
+    assertThat(await(machine.ask(new JobMachine.Look())).now()).isBefore(waiting.attemptAt());
+    await(job.stop());
+  }
+
+  @Test
   void a_hung_run_is_shown_as_overdue_and_skipped_when_it_is_discarded() throws Exception {
     CompletableFuture<Instant> nextRun = new CompletableFuture<>();
     ScheduledJob job =
