@@ -13,8 +13,11 @@ import io.tidemark.internal.backup.archive.format.PartitionFolder;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupManifest;
+import io.tidemark.internal.backup.catalog.OlderBackupFormatException;
 import io.tidemark.internal.backup.context.BackupResponses;
 import io.tidemark.internal.protocol.controller.BackupCheck;
+import io.tidemark.internal.record.encoding.NewerFormatException;
+import io.tidemark.internal.version.UnsupportedFeatureLevelException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -22,6 +25,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 
 /**
  * Verifies, at an operator's request, that all complete backups in an object store are intact. It
@@ -38,6 +42,10 @@ final class BackupVerification {
   private static final int BYTES_PER_STEP = 16 << 20;
 
   private final Map<String, ObjectStoreException> problems = new LinkedHashMap<>();
+
+  /** Why backups are in a format that this release cannot read. They are not damaged. */
+  private final Map<UUID, String> unreadableByCluster = new LinkedHashMap<>();
+
   private final Map<String, ArchiveListing> listings = new HashMap<>();
 
   /**
@@ -63,8 +71,7 @@ final class BackupVerification {
       backups = catalog.list();
       hasListedBackups = true;
     } else if (checkedManifests < backups.size()) {
-      Backup backup = backups.get(checkedManifests++);
-      runAndRecordLoss(() -> checkCoverage(catalog.read(backup), catalog));
+      checkBackup(backups.get(checkedManifests++), catalog);
     } else if (unreadByFolder.isEmpty()) {
       return true;
     } else {
@@ -72,7 +79,26 @@ final class BackupVerification {
       readNextObjects(
           new PartitionFolder(catalog.store(), next.getKey()), next.getValue(), threads);
     }
-    return problems.size() >= BackupCheck.MAX_PROBLEMS;
+    return isFull();
+  }
+
+  private boolean isFull() {
+    return problems.size() + unreadableByCluster.size() >= BackupCheck.MAX_PROBLEMS;
+  }
+
+  /** Checks a backup's manifest. One in another release's format does not stop the verification. */
+  private void checkBackup(Backup backup, BackupCatalog catalog) {
+    try {
+      runAndRecordLoss(() -> checkCoverage(catalog.read(backup), catalog));
+    } catch (OlderBackupFormatException
+        | NewerFormatException
+        | UnsupportedFeatureLevelException e) {
+      unreadableByCluster.putIfAbsent(
+          backup.clusterId(),
+          BackupResponses.truncate(
+              "backups of cluster %s were not checked: %s"
+                  .formatted(backup.clusterId(), e.getMessage())));
+    }
   }
 
   /**
@@ -172,7 +198,7 @@ final class BackupVerification {
   }
 
   private void recordProblem(ObjectStoreException problem) {
-    if (problems.size() < BackupCheck.MAX_PROBLEMS) {
+    if (!isFull()) {
       problems.put(BackupResponses.truncate(problem.getMessage()), problem);
     }
   }
@@ -184,8 +210,9 @@ final class BackupVerification {
   }
 
   BackupCheck result() {
-    return new BackupCheck(
-        checkedManifests, objectsRead, bytesRead, List.copyOf(problems.keySet()));
+    List<String> findings = new ArrayList<>(problems.keySet());
+    findings.addAll(unreadableByCluster.values());
+    return new BackupCheck(checkedManifests, objectsRead, bytesRead, findings);
   }
 
   /** Returns an exception for each missing or corrupt object that was found. */

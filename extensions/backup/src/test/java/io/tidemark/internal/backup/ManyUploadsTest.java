@@ -30,6 +30,7 @@ import io.tidemark.internal.protocol.controller.BackupCheck;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.RecordBatchBuilder;
+import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -43,6 +44,8 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A quiet log uploads one record at a time, and the controller merges the objects. */
 class ManyUploadsTest extends StubBackupPort {
@@ -234,6 +237,29 @@ class ManyUploadsTest extends StubBackupPort {
     store.delete(lost);
 
     assertEquals(List.of("the object memory:" + lost + " is missing"), finish(check).problems());
+  }
+
+  @ParameterizedTest
+  @ValueSource(bytes = {1, 100})
+  void verification_reports_a_cluster_in_another_format_once_and_checks_the_others(byte version) {
+    UUID other = new UUID(3, 3);
+    BackupCatalog catalog = new BackupCatalog(store);
+    for (int id = 1; id <= 2; id++) {
+      catalog.write(new BackupManifest(new Backup(other, id, id), image, Map.of()));
+    }
+    for (String name : store.list(other + "/cuts/", "", 2)) {
+      ByteBuffer bytes = ByteBuffer.wrap(store.bytesOf(name));
+      bytes.put(4, version).putInt(0, Crc32cCombiner.checksum(bytes, 4, bytes.limit()));
+    }
+    upload();
+    catalog.write(manifest());
+    BackupVerification verification = new BackupVerification();
+
+    BackupCheck check = finish(verification);
+
+    assertEquals(1, check.objects());
+    assertThat(check.problems()).singleElement().asString().contains(other + " were not checked");
+    assertEquals(List.of(), verification.losses());
   }
 
   @Test

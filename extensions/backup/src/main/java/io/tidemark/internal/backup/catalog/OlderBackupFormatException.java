@@ -4,7 +4,7 @@ package io.tidemark.internal.backup.catalog;
  * Thrown when a backup was written by a build before the first release, in a format that no release
  * reads. It lets callers tell such a backup from a corrupt one.
  */
-final class OlderBackupFormatException extends IllegalArgumentException {
+public final class OlderBackupFormatException extends IllegalArgumentException {
   private static final long serialVersionUID = 1L;
 
   OlderBackupFormatException(int version) {
@@ -13,9 +13,13 @@ final class OlderBackupFormatException extends IllegalArgumentException {
             .formatted(version));
   }
 
+  private OlderBackupFormatException(String message, Throwable cause) {
+    super(message, cause);
+  }
+
   /** Adds which backup it is, because a store can also hold readable backups of other clusters. */
-  IllegalArgumentException withLocation(String url) {
-    return new IllegalArgumentException(
+  OlderBackupFormatException withLocation(String url) {
+    return new OlderBackupFormatException(
         "%s: %s. To use the backups of other clusters in this store, move this cluster's folder out of the store"
             .formatted(url, getMessage()),
         this);
