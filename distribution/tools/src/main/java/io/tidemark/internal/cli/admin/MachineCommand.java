@@ -129,7 +129,7 @@ public final class MachineCommand implements Callable<Integer> {
     }
     EscapingPrinter.err()
         .printf(
-            "Listed %s of type '%s'. The list has at most 1,000, and 'tidemark status' counts all.%n",
+            "Listed %s of type '%s'. There may be more, because the list has at most 1,000, and fewer if the errors are long. 'tidemark status' counts all.%n",
             QuantityFormatter.count(timers.size(), "parked timer"), type);
   }
 
