@@ -8,6 +8,7 @@ import akka.actor.typed.ActorSystem;
 import akka.stream.javadsl.Sink;
 import io.tidemark.client.BackupAdmin;
 import io.tidemark.client.RestoreOptions;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
@@ -116,6 +117,33 @@ class StoredPartitionCountTest {
 
       assertEachCounterReaches(counters, 2);
       assertThat(partitionsOf(target, COUNTER)).isEqualTo(4);
+    }
+  }
+
+  @Test
+  void a_topic_with_another_number_than_the_running_type_declares_is_reported_for_the_status(
+      @TempDir Path store) {
+    try (TidemarkTestKit source =
+        TidemarkTestKit.singleNode().withSettings(BackupTest.settings(store)).start()) {
+      assertEachCounterReaches(Machines.get(source.node(1)).init(COUNTER.withPartitions(4)), 1);
+      result(source.client().admin().backups().take(progress -> {}));
+    }
+    try (TidemarkTestKit target = TidemarkTestKit.singleNode().start()) {
+      Machines.get(target.node(1)).init(COUNTER.withPartitions(2));
+      target.awaitInSync(COUNTER.topic());
+      BackgroundFailures failures = BackgroundFailures.get(target.node(1));
+      assertThat(failures.current()).isEmpty();
+
+      result(
+          target
+              .client()
+              .admin()
+              .backups()
+              .restore(RestoreOptions.from(store.toString()), progress -> {}));
+
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> failures.current().toString().contains("declares 2 partitions"));
     }
   }
 

@@ -3,6 +3,7 @@ package io.tidemark.cluster.internal.hosting;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.cluster.internal.NodeContext;
 import io.tidemark.internal.metadata.MetadataImage;
+import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
@@ -59,6 +60,7 @@ final class TopicDeclarationSender {
     image = newImage;
     boolean wasListed = isListedAsHost;
     isListedAsHost = image.hosting(declaration.topic()).hosts().contains(host);
+    updateConflictInStatus();
     if (isListedAsHost && !wasListed) {
       reportDifferences();
     } else if (!isListedAsHost && !isRequestInFlight && canDeclare()) {
@@ -82,6 +84,22 @@ final class TopicDeclarationSender {
               node.broker()
                   .sendToController(
                       Caller.APPLICATION, new HostState(topic, host), this::handleResponse));
+    }
+  }
+
+  /**
+   * Shows in the cluster's status whether a state machine type's topic has another number of
+   * partitions than declared. Until this node has registered, its metadata may be outdated.
+   */
+  private void updateConflictInStatus() {
+    if (TopicName.isStateMachineTopic(declaration.topic())) {
+      BackgroundFailures failures = BackgroundFailures.get(system);
+      String taskName = "Running the state machines of " + declaration.topic();
+      declaration
+          .findConflict(image)
+          .filter(conflict -> image.isRegistered(host))
+          .ifPresentOrElse(
+              conflict -> failures.report(taskName, conflict), () -> failures.clear(taskName));
     }
   }
 
