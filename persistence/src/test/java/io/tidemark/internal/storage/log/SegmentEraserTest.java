@@ -10,6 +10,7 @@ import io.tidemark.internal.log.CompactedRange;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
@@ -20,6 +21,8 @@ import io.tidemark.internal.storage.repair.RepairableReplica;
 import io.tidemark.jvm.Seeds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
@@ -157,6 +160,23 @@ class SegmentEraserTest {
     assertThat(replica.segments()).hasSize(1);
     assertHasExactly(restarted, 75, 80);
     assertThat(restarted.state.timeline()).isEqualTo(replica.state.timeline());
+  }
+
+  @Test
+  void a_repair_from_a_replica_that_has_not_erased_yet_brings_no_deleted_record_back()
+      throws IOException {
+    RepairableReplica peer = new RepairableReplica(new SimulatedDisk());
+    peer.write(new LogEvent.BatchesAppended(batch(0, Compression.NONE), 4).withWriteTime(1_000));
+    peer.write(new LogEvent.LogStartAdvanced(2));
+    appendUpTo(8);
+    deleteAndErase(2);
+    replica.saveSnapshot();
+    Path file = replica.segments().getFirst();
+    replica.flipBit(file, new String(Files.readAllBytes(file), ISO_8859_1).indexOf("<2>"));
+
+    assertThat(replica.repairFrom(peer)).isInstanceOf(RepairProgress.Finished.class);
+
+    assertHasExactly(replica, 2, 8);
   }
 
   @Test

@@ -12,6 +12,7 @@ import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.record.BatchRewriter;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.RecordBatches;
@@ -162,12 +163,19 @@ public final class RepairableReplica {
   void assertReadable(List<RecordBatch> batches, BatchReader reader) throws IOException {
     for (RecordBatch batch : batches) {
       if (batch.nextOffset() > state.startOffset()) {
+        ByteBuffer read = reader.read(state, batch.baseOffset(), batch.nextOffset(), 2);
         assertEquals(
-            batch.buffer(),
-            reader.read(state, batch.baseOffset(), batch.nextOffset(), 2),
+            withoutDeletedRecords(List.of(batch)),
+            withoutDeletedRecords(RecordBatches.parse(read)),
             "offset " + batch.baseOffset());
       }
     }
+  }
+
+  private List<ByteBuffer> withoutDeletedRecords(List<RecordBatch> batches) {
+    return batches.stream()
+        .map(batch -> BatchRewriter.eraseRecordsBelow(batch, state.startOffset()).buffer())
+        .toList();
   }
 
   public void assertIntact(List<RecordBatch> batches) throws IOException {
