@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
@@ -31,6 +32,7 @@ import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -378,5 +380,30 @@ class ExactJsonTest {
     String json = write(Catalog.class, catalog);
 
     assertEquals(json, write(Catalog.class, read(Catalog.class, json)));
+  }
+
+  static final class Basket {
+    @JsonIgnore private final List<String> contents = new ArrayList<>();
+    private final transient Map<String, Integer> cents = new HashMap<>();
+
+    public List<String> getItems() {
+      return contents;
+    }
+
+    public Map<String, Integer> getPrices() {
+      return cents;
+    }
+  }
+
+  @Test
+  void a_collection_that_is_stored_only_through_its_getter_keeps_its_elements() throws Exception {
+    Basket basket = new Basket();
+    basket.getItems().add("tea");
+    basket.getPrices().put("tea", 3);
+
+    Basket copy = read(Basket.class, write(Basket.class, basket));
+
+    assertEquals(List.of("tea"), copy.getItems());
+    assertEquals(Map.of("tea", 3), copy.getPrices());
   }
 }

@@ -5,7 +5,6 @@ import com.fasterxml.jackson.databind.DeserializationContext;
 import com.fasterxml.jackson.databind.DeserializationFeature;
 import com.fasterxml.jackson.databind.JsonMappingException;
 import com.fasterxml.jackson.databind.KeyDeserializer;
-import com.fasterxml.jackson.databind.MapperFeature;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import com.fasterxml.jackson.databind.SerializationFeature;
 import com.fasterxml.jackson.databind.cfg.CoercionAction;
@@ -46,9 +45,7 @@ public final class ExactJson {
         .enable(DeserializationFeature.FAIL_ON_NULL_FOR_PRIMITIVES)
         .disable(DeserializationFeature.ACCEPT_FLOAT_AS_INT)
         .disable(DeserializationFeature.ADJUST_DATES_TO_CONTEXT_TIME_ZONE)
-        .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID)
-        // A getter that returns a field's list under another name would add each element again.
-        .setConfig(mapper.getDeserializationConfig().without(MapperFeature.USE_GETTERS_AS_SETTERS));
+        .enable(SerializationFeature.WRITE_DATES_WITH_ZONE_ID);
     for (LogicalType type : List.of(LogicalType.Integer, LogicalType.Float, LogicalType.Boolean)) {
       mapper
           .coercionConfigFor(type)
@@ -67,6 +64,7 @@ public final class ExactJson {
             context.appendAnnotationIntrospector(new SealedTypeNames());
             context.addBeanSerializerModifier(new SubclassCheck());
             context.addBeanDeserializerModifier(new ExactScalars());
+            context.addBeanDeserializerModifier(new GetterOnlyCollections());
             context.addBeanDeserializerModifier(
                 new RenamedFieldCheck(mapper::getSerializationConfig));
           }
