@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
 import com.fasterxml.jackson.annotation.JsonCreator;
+import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
@@ -405,5 +406,16 @@ class ExactJsonTest {
 
     assertEquals(List.of("tea"), copy.getItems());
     assertEquals(Map.of("tea", 3), copy.getPrices());
+  }
+
+  record Switches(
+      @JsonFormat(shape = JsonFormat.Shape.NUMBER) boolean light,
+      @JsonFormat(shape = JsonFormat.Shape.NUMBER) Boolean fan) {}
+
+  @Test
+  void a_boolean_that_is_written_as_a_number_is_read_back() throws Exception {
+    assertRoundTrip(Switches.class, new Switches(true, false));
+    assertEquals(new Switches(false, null), read(Switches.class, "{}"));
+    assertUnreadable(Switches.class, "{'light':2,'fan':0}");
   }
 }

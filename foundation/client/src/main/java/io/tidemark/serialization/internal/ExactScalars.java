@@ -27,7 +27,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExactScalars extends BeanDeserializerModifier {
   private static final Set<Class<?>> CHECKED_CLASSES =
-      Set.of(Byte.class, Float.class, Double.class, LocalDate.class, LocalDateTime.class);
+      Set.of(
+          Boolean.class,
+          Byte.class,
+          Float.class,
+          Double.class,
+          LocalDate.class,
+          LocalDateTime.class);
 
   @Override
   public JsonDeserializer<?> modifyDeserializer(
@@ -51,6 +57,34 @@ final class ExactScalars extends BeanDeserializerModifier {
     return isWrittenByName ? new Checked(deserializer, type.getRawClass()) : deserializer;
   }
 
+  /** Reads the 0 or 1 that an annotation makes Jackson write. Other booleans reject numbers. */
+  private static final class NumericBoolean extends DelegatingDeserializer {
+    NumericBoolean(JsonDeserializer<?> delegate) {
+      super(delegate);
+    }
+
+    @Override
+    protected JsonDeserializer<?> newDelegatingInstance(JsonDeserializer<?> delegate) {
+      return new NumericBoolean(delegate);
+    }
+
+    @Override
+    public @Nullable Object deserialize(JsonParser in, DeserializationContext context)
+        throws IOException {
+      if (in.hasToken(JsonToken.VALUE_NUMBER_INT)
+          && (in.getIntValue() == 0 || in.getIntValue() == 1)) {
+        return in.getIntValue() == 1;
+      }
+      return super.deserialize(in, context);
+    }
+
+    @Override
+    public @Nullable Object getAbsentValue(DeserializationContext context)
+        throws JsonMappingException {
+      return _delegatee.getAbsentValue(context);
+    }
+  }
+
   private static final class Checked extends DelegatingDeserializer {
     private final Class<?> type;
 
@@ -68,9 +102,15 @@ final class ExactScalars extends BeanDeserializerModifier {
     public JsonDeserializer<?> createContextual(
         DeserializationContext context, @Nullable BeanProperty property)
         throws JsonMappingException {
-      boolean hasOwnFormat = property != null && property.getAnnotation(JsonFormat.class) != null;
+      JsonFormat format = property == null ? null : property.getAnnotation(JsonFormat.class);
       JsonDeserializer<?> contextual = super.createContextual(context, property);
-      return hasOwnFormat && !type.isPrimitive() ? contextual.getDelegatee() : contextual;
+      if (format == null) {
+        return contextual;
+      }
+      if (format.shape().isNumeric() && (type == boolean.class || type == Boolean.class)) {
+        return new NumericBoolean(contextual);
+      }
+      return type.isPrimitive() ? contextual : contextual.getDelegatee();
     }
 
     @Override
