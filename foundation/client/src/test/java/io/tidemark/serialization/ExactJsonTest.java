@@ -418,4 +418,24 @@ class ExactJsonTest {
     assertEquals(new Switches(false, null), read(Switches.class, "{}"));
     assertUnreadable(Switches.class, "{'light':2,'fan':0}");
   }
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, visible = true)
+  @JsonSubTypes(@JsonSubTypes.Type(value = Letter.class, name = "letter"))
+  sealed interface Mail {}
+
+  record Letter(int grams) implements Mail {}
+
+  @JsonTypeInfo(use = JsonTypeInfo.Id.NAME, property = "kind", visible = true)
+  sealed interface Freight {}
+
+  record Crate(int grams, int addedLater) implements Freight {}
+
+  @Test
+  void a_visible_type_name_is_neither_another_subtype_nor_a_renamed_field() throws Exception {
+    assertRoundTrip(Mail.class, new Letter(20));
+    assertEquals(
+        new Crate(1, 0),
+        read(
+            Freight.class, write(Freight.class, new Crate(1, 2)).replace(",\"addedLater\":2", "")));
+  }
 }

@@ -41,8 +41,10 @@ final class RenamedFieldCheck extends BeanDeserializerModifier {
    *
    * @param expected the properties that the class always writes, and also reads
    * @param known all properties that the class writes or ignores, such as those of computed getters
+   * @param hasOwnTypeNames whether the application's annotations name the subtypes
    */
-  private record Names(Class<?> type, List<String> expected, Set<String> known) {}
+  private record Names(
+      Class<?> type, List<String> expected, Set<String> known, boolean hasOwnTypeNames) {}
 
   private final Supplier<SerializationConfig> writing;
 
@@ -68,6 +70,13 @@ final class RenamedFieldCheck extends BeanDeserializerModifier {
     Set<String> known = new HashSet<>(ignored.getIgnored());
     known.addAll(bean.getIgnoredPropertyNames());
     known.add(SealedTypeNames.PROPERTY);
+    JsonTypeInfo typeInfo = bean.getClassInfo().getAnnotation(JsonTypeInfo.class);
+    if (typeInfo != null) {
+      known.add(
+          typeInfo.property().isEmpty()
+              ? typeInfo.use().getDefaultPropertyName()
+              : typeInfo.property());
+    }
     for (BeanPropertyDefinition property : written.findProperties()) {
       AnnotatedMember accessor = property.getAccessor();
       if (accessor == null) {
@@ -82,7 +91,7 @@ final class RenamedFieldCheck extends BeanDeserializerModifier {
         expected.add(property.getName());
       }
     }
-    return new Checked(reader, new Names(bean.getBeanClass(), expected, known));
+    return new Checked(reader, new Names(bean.getBeanClass(), expected, known, typeInfo != null));
   }
 
   private static boolean addsNamesToItsOwner(AnnotatedMember property) {
@@ -146,6 +155,7 @@ final class RenamedFieldCheck extends BeanDeserializerModifier {
     /** Keeps a reader of {@code Credit} from accepting what was written as a {@code Debit}. */
     private void requireOwnTypeName(@Nullable String typeName) {
       if (typeName != null
+          && !names.hasOwnTypeNames()
           && !typeName.equals(SealedTypeNames.nameOf(names.type()))
           && SealedTypeNames.isPermittedSubtype(names.type())
           && reader().findProperty(SealedTypeNames.PROPERTY) == null) {
