@@ -438,4 +438,18 @@ class ExactJsonTest {
         read(
             Freight.class, write(Freight.class, new Crate(1, 2)).replace(",\"addedLater\":2", "")));
   }
+
+  record Request(int id, @JsonIgnore Object context) {}
+
+  @JsonIgnoreProperties("context")
+  static final class Task {
+    public int id;
+    public Object context = "local";
+  }
+
+  @Test
+  void an_ignored_field_may_have_any_type() throws Exception {
+    assertRoundTrip(Request.class, new Request(1, null));
+    assertEquals("{\"id\":0}", write(Task.class, new Task()));
+  }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.serialization.internal;
 
+import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.BeanDescription;
 import com.fasterxml.jackson.databind.DeserializationConfig;
@@ -246,9 +247,17 @@ final class JsonTypeCheck {
 
   private void visitFields(JavaType type, String path) throws JsonMappingException {
     BeanDescription bean = config.introspect(type);
+    BeanDescription written = writing.getConfig().introspect(type);
+    Set<String> writtenNames = new HashSet<>();
+    written.findProperties().stream()
+        .filter(BeanPropertyDefinition::couldSerialize)
+        .forEach(it -> writtenNames.add(it.getName()));
+    JsonIgnoreProperties ignored = written.getClassInfo().getAnnotation(JsonIgnoreProperties.class);
+    writtenNames.removeAll(JsonIgnoreProperties.Value.from(ignored).findIgnoredForSerialization());
     for (BeanPropertyDefinition property : bean.findProperties()) {
       AnnotatedMember member = property.getMutator();
       if (member != null
+          && (!isForWriting || writtenNames.contains(property.getName()))
           && !SealedTypeNames.hasOwnFormat(member)
           && !member.hasAnnotation(JsonTypeInfo.class)) {
         visit(
