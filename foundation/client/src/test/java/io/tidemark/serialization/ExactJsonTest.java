@@ -452,4 +452,11 @@ class ExactJsonTest {
     assertRoundTrip(Request.class, new Request(1, null));
     assertEquals("{\"id\":0}", write(Task.class, new Task()));
   }
+
+  record Discount(int id, Integer percent, Long cents, Boolean approved, Double rate) {}
+
+  @Test
+  void a_missing_wrapper_is_null_and_not_zero() throws Exception {
+    assertEquals(new Discount(1, null, null, null, null), read(Discount.class, "{'id':1}"));
+  }
 }

@@ -38,8 +38,9 @@ final class ExactScalars extends BeanDeserializerModifier {
   @Override
   public JsonDeserializer<?> modifyDeserializer(
       DeserializationConfig config, BeanDescription bean, JsonDeserializer<?> deserializer) {
-    Class<?> type = bean.getBeanClass();
-    return type.isPrimitive() || CHECKED_CLASSES.contains(type)
+    // The bean's class will not do, because Jackson describes an Integer as an int.
+    Class<?> type = deserializer.handledType();
+    return type != null && (type.isPrimitive() || CHECKED_CLASSES.contains(type))
         ? new Checked(deserializer, type)
         : deserializer;
   }
