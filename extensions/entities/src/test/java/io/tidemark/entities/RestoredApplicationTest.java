@@ -2,6 +2,7 @@ package io.tidemark.entities;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
@@ -138,6 +139,9 @@ class RestoredApplicationTest {
       assertEquals(101, await(firstReply));
       TidemarkClient outside = TidemarkClient.connect(next.node(1), next.addresses());
       startConsumers("outside", outside, next.node(1));
+      var fromLatest = Subscriptions.assignmentFromLatest(new TopicPartition("orders", 0));
+      Consumer.plainSource(consuming(outside), fromLatest)
+          .runForeach(it -> worked.add("from latest: " + it.value()), next.node(1));
       assertDataIsReadable(outside, next.node(1));
       // The lock of the lost cluster expires first, so the other work has had time to begin.
       var lock = Locks.get(next.node(1)).acquire("importer", TIME_TO_LIVE);
@@ -145,12 +149,15 @@ class RestoredApplicationTest {
       await(lock.release());
       assertEquals(Set.of(), worked);
       assertFalse(await(alarm.ask(new HasRung())));
+      var producing = ProducerSettings.create(outside, Serializer.string(), Serializer.string());
+      await(Producer.create(producing).send(new ProducerRecord<>("orders", "anna", "coffee")));
 
       await(next.client().admin().backups().finishRestore());
 
       Awaitility.await()
           .atMost(PATIENCE)
-          .until(() -> worked.size() == 13 && await(alarm.ask(new HasRung())));
+          .until(() -> worked.size() == 14 && await(alarm.ask(new HasRung())));
+      assertTrue(worked.contains("from latest: coffee"), worked::toString);
     }
   }
 

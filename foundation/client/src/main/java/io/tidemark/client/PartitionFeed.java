@@ -471,13 +471,28 @@ final class PartitionFeed {
                 .handle(
                     (topic, failure) ->
                         failure == null && topic.partitions().size() <= partition.partition());
-    return reader
-        .latest()
+    return findCurrentEnd(reader)
         .thenCompose(
             end ->
                 isMissing.thenCompose(
                     it -> it ? reader.earliest() : CompletableFuture.completedFuture(end)))
         .thenApply(this::rememberStartOffset);
+  }
+
+  /**
+   * Returns the log's end even while a restore pauses the feed's reader, because producers write
+   * meanwhile. The feed's reader is asked too, so that the search ends when that reader is stopped.
+   */
+  private CompletionStage<Long> findCurrentEnd(PartitionReader reader) {
+    var config = settings.validated();
+    return client
+        .unpausedReader(partition, assignedTopicId, config.rack(), config.isolation())
+        .thenCompose(
+            unpaused ->
+                unpaused
+                    .latest()
+                    .applyToEither(reader.latest(), Function.identity())
+                    .whenComplete((end, failure) -> unpaused.stop()));
   }
 
   /** Starts where the group is in this partition, although its assignment has named no offset. */

@@ -6,6 +6,7 @@ import io.tidemark.client.internal.KeyValueSerialization;
 import io.tidemark.client.internal.core.consumer.TableRows.Fetch;
 import io.tidemark.client.internal.core.consumer.TableRows.Log;
 import io.tidemark.client.internal.core.consumer.TableRows.Row;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.RecordPart;
@@ -58,7 +59,11 @@ final class TableReaders<K, V> {
   private CompletionStage<PartitionReader> openReader(UUID topicId, int partition) {
     return settings
         .client()
-        .tableReader(new TopicPartition(topic, partition), topicId, settings.validated().rack());
+        .unpausedReader(
+            new TopicPartition(topic, partition),
+            topicId,
+            settings.validated().rack(),
+            IsolationLevel.READ_COMMITTED);
   }
 
   /**

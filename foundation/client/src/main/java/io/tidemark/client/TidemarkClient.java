@@ -276,12 +276,11 @@ public final class TidemarkClient {
     return readers.open(partition.topic(), partition.partition(), source, null);
   }
 
-  /** Like {@link #retryingReader}, but for a table, which also works during a restore drill. */
-  CompletionStage<PartitionReader> tableReader(
-      TopicPartition partition, UUID topicId, String rack) {
+  /** Like {@link #retryingReader}, but also works before a restore is finished. */
+  CompletionStage<PartitionReader> unpausedReader(
+      TopicPartition partition, @Nullable UUID topicId, String rack, IsolationLevel isolation) {
     var source =
-        new ReaderActor.Source(
-            -1, rack, IsolationLevel.READ_COMMITTED, topicId, /* pausesDuringRestore= */ false);
+        new ReaderActor.Source(-1, rack, isolation, topicId, /* pausesDuringRestore= */ false);
     return readers.open(partition.topic(), partition.partition(), source, null);
   }
 
