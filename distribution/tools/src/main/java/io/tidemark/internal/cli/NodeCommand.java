@@ -183,6 +183,8 @@ final class NodeCommand implements Callable<Integer> {
     AtomicReference<String> fatalError = new AtomicReference<>();
     try {
       Tidemark node = Tidemark.get(system);
+      // This node exists for outside clients, and asking for their address opens their port.
+      node.clientAddress();
       node.joinCluster(
           () -> {
             mustRejoin.set(true);
@@ -299,8 +301,7 @@ final class NodeCommand implements Callable<Integer> {
     }
     seeds.forEach(this::checkSeed);
     Config defaults =
-        ConfigFactory.parseMap(
-                Map.of("tidemark.controller.voters", seeds, "tidemark.ports.client", 0))
+        ConfigFactory.parseMap(Map.of("tidemark.controller.voters", seeds))
             .withFallback(bundledConfig());
     try {
       Config merged =
