@@ -24,7 +24,7 @@ import java.util.Map;
  * records are, because a copied or compacted log could be wrong about that.
  */
 final class RetentionChecker implements Workload {
-  /** How far the agreed time may be from the virtual time, because of late heartbeats and drift. */
+  /** How far the agreed time may be from the virtual time, because of late heartbeats. */
   private static final long CLOCK_ERROR_MS = 100;
 
   private record BatchId(PartitionId partition, int epoch, long baseOffset) {}
@@ -119,7 +119,7 @@ final class RetentionChecker implements Workload {
       sim.coverage.count("batch-expired");
       long ageMs = nowMs() - age.fromMs();
       if (config.retentionMs() == TopicConfig.UNLIMITED
-          || ageMs + CLOCK_ERROR_MS < config.retentionMs()) {
+          || ageMs + CLOCK_ERROR_MS + monotonicErrorMs() < config.retentionMs()) {
         throw new InvariantViolation(
             RETENTION_DELETES_NOTHING_EARLY,
             "%s deletes %s at an age of %s ms, but the retention time is %s ms"
@@ -208,6 +208,17 @@ final class RetentionChecker implements Workload {
   private TopicConfig configOf(SimulatedReplica replica) {
     TopicImage topic = sim.invariants.image().topicsById().get(replica.partition.topicId());
     return topic == null ? null : topic.config();
+  }
+
+  /**
+   * Returns how wrong faults have made the monotonic clocks. A node advances the agreed time with
+   * that clock between heartbeats, and cannot tell its jump from a jump of the wall clock.
+   */
+  private long monotonicErrorMs() {
+    long ownMs = sim.nodes().stream().mapToLong(SimulatedNode::clockError).sum() / MS;
+    return sim.restored == null
+        ? ownMs
+        : ownMs + sim.restored.source().retention.monotonicErrorMs();
   }
 
   private long nowMs() {

@@ -43,6 +43,7 @@ public final class SimulatedNode {
   private SimulatedBroker broker;
   private int incarnation;
   private long clockSet;
+  private long clockErrorThen;
   private long clockThen;
   private double clockRate = 1;
   public long pausedUntil;
@@ -245,7 +246,13 @@ public final class SimulatedNode {
     return sim.now + (long) Math.ceil(Math.max(0, deadline - clock()) / clockRate);
   }
 
+  /** Returns the sum of all jumps and all drift of the monotonic clock, in nanoseconds. */
+  long clockError() {
+    return clockErrorThen + (long) ((sim.now - clockSet) * Math.abs(clockRate - 1));
+  }
+
   void setClock(long jump, double rate) {
+    clockErrorThen = clockError() + Math.abs(jump);
     sim.machines.keyExpiry.clockJumped(jump);
     clockThen = Math.max(0, clock() + jump);
     clockSet = sim.now;
