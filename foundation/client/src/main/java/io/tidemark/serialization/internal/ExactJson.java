@@ -96,7 +96,7 @@ public final class ExactJson {
     boolean isNeeded = losesSubclasses(type);
     return value -> {
       if (isNeeded && value.getClass() != type) {
-        throw SubclassCheck.rejection(value.getClass(), type);
+        throw SealedTypeNames.undeclaredSubclass(value.getClass(), type);
       }
     };
   }

@@ -98,6 +98,13 @@ final class SealedTypeNames extends NopAnnotationIntrospector {
     return type.getFactoryMethods().stream().noneMatch(it -> it.hasAnnotation(JsonCreator.class));
   }
 
+  /** Creates the exception for a value whose class would not be known when it is read. */
+  static RejectedValueException undeclaredSubclass(Class<?> actual, Class<?> declared) {
+    return new RejectedValueException(
+        "a %s is declared as %s, and would not be read as what it is; declare its own class, or a sealed type that permits it"
+            .formatted(actual.getName(), declared.getSimpleName()));
+  }
+
   /** Returns whether annotations say which code or class reads or writes the class or property. */
   static boolean hasOwnFormat(Annotated annotated) {
     return annotated.hasAnnotation(JsonSerialize.class)
@@ -171,7 +178,7 @@ final class SealedTypeNames extends NopAnnotationIntrospector {
       String name =
           namesByClass.get(value instanceof Enum<?> constant ? constant.getDeclaringClass() : type);
       if (name == null) {
-        throw SubclassCheck.rejection(type, _baseType.getRawClass());
+        throw undeclaredSubclass(type, _baseType.getRawClass());
       }
       return name;
     }

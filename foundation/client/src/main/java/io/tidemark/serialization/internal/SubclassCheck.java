@@ -11,7 +11,6 @@ import com.fasterxml.jackson.databind.SerializerProvider;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.ser.BeanSerializer;
 import com.fasterxml.jackson.databind.ser.BeanSerializerModifier;
-import io.tidemark.internal.text.RejectedValueException;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -28,13 +27,6 @@ final class SubclassCheck extends BeanSerializerModifier {
     return isSubclass && serializer.getClass() == BeanSerializer.class
         ? new Checked((BeanSerializer) serializer)
         : serializer;
-  }
-
-  /** Creates the exception for a value whose class would not be known when it is read. */
-  static RejectedValueException rejection(Class<?> actual, Class<?> declared) {
-    return new RejectedValueException(
-        "a %s is declared as %s, and would not be read as what it is; declare its own class, or a sealed type that permits it"
-            .formatted(actual.getName(), declared.getSimpleName()));
   }
 
   private static final class Checked extends BeanSerializer {
@@ -55,7 +47,7 @@ final class SubclassCheck extends BeanSerializerModifier {
             && declared.isConcrete()
             && !declared.isJavaLangObject()
             && provider.findTypeSerializer(declared) == null) {
-          throw rejection(handledType(), declared.getRawClass());
+          throw SealedTypeNames.undeclaredSubclass(handledType(), declared.getRawClass());
         }
       }
       return super.createContextual(provider, property);

@@ -1,5 +1,6 @@
 package io.tidemark.machines.internal.reflect;
 
+import io.tidemark.machines.internal.reflect.CollectionParts.Item;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -21,9 +22,6 @@ import org.jspecify.annotations.Nullable;
  * of the second. Objects are compared by identity, so an equal element can be in both lists.
  */
 final class CollectionDifference {
-  /** An entry of a map, or an element, which is then the key. */
-  record Item(@Nullable Object key, @Nullable Object value) {}
-
   /** An item that only one version has so far, or has more often. */
   private static final class Surplus {
     private final Item item;

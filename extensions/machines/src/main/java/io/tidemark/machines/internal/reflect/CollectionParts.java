@@ -1,6 +1,5 @@
 package io.tidemark.machines.internal.reflect;
 
-import io.tidemark.machines.internal.reflect.CollectionDifference.Item;
 import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,12 +21,15 @@ import scala.collection.immutable.Vector;
 import scala.jdk.javaapi.CollectionConverters;
 
 /**
- * Takes collections apart for {@link CollectionDifference}. No library tells which nodes two
+ * Takes collections apart for {@code CollectionDifference}. No library tells which nodes two
  * versions of a persistent collection share, so this class knows the trees of PCollections and of
  * Scala's immutable collections. If a library's fields are inaccessible or have changed, its
  * collections count as unknown.
  */
 final class CollectionParts {
+  /** An entry of a map, or an element, which is then the key. */
+  record Item(@Nullable Object key, @Nullable Object value) {}
+
   /** A node of a persistent collection's tree. */
   interface Node {
     /** Returns the library's object, which is the same in all versions that share the node. */

@@ -154,8 +154,8 @@ public final class StateChangeHash {
 
   private long changeOfElements(long path, @Nullable Object before, @Nullable Object after) {
     CollectionDifference difference = CollectionDifference.between(before, after, budget);
-    List<CollectionDifference.Item> removed = difference.removed();
-    List<CollectionDifference.Item> added = difference.added();
+    List<CollectionParts.Item> removed = difference.removed();
+    List<CollectionParts.Item> added = difference.added();
     if (CollectionParts.isMap(after == null ? before : after)) {
       return changeOfEntries(path, removed, added);
     }
@@ -174,23 +174,23 @@ public final class StateChangeHash {
 
   /** Compares the values of equal keys, which may be large collections with a small change. */
   private long changeOfEntries(
-      long path, List<CollectionDifference.Item> removed, List<CollectionDifference.Item> added) {
+      long path, List<CollectionParts.Item> removed, List<CollectionParts.Item> added) {
     long hash = 0;
-    Map<Long, CollectionDifference.Item> removedByPath = new HashMap<>();
-    for (CollectionDifference.Item entry : removed) {
+    Map<Long, CollectionParts.Item> removedByPath = new HashMap<>();
+    for (CollectionParts.Item entry : removed) {
       long entryPath = extend(path, change(1, null, entry.key()));
       hash -= entryPath;
       if (removedByPath.putIfAbsent(entryPath, entry) != null) {
         hash += change(entryPath, entry.value(), null);
       }
     }
-    for (CollectionDifference.Item entry : added) {
+    for (CollectionParts.Item entry : added) {
       long entryPath = extend(path, change(1, null, entry.key()));
-      CollectionDifference.Item replaced = removedByPath.remove(entryPath);
+      CollectionParts.Item replaced = removedByPath.remove(entryPath);
       hash +=
           entryPath + change(entryPath, replaced == null ? null : replaced.value(), entry.value());
     }
-    for (Map.Entry<Long, CollectionDifference.Item> gone : removedByPath.entrySet()) {
+    for (Map.Entry<Long, CollectionParts.Item> gone : removedByPath.entrySet()) {
       hash += change(gone.getKey(), gone.getValue().value(), null);
     }
     return hash;
