@@ -1,8 +1,10 @@
 package io.tidemark.testkit;
 
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.client.GroupDescription;
+import io.tidemark.client.LogTruncationException;
 import io.tidemark.client.TopicPartition;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.io.IOException;
@@ -43,7 +45,8 @@ class LostLogTest {
   }
 
   @Test
-  void a_group_commits_lower_offsets_after_an_unclean_election() throws IOException {
+  void a_group_fails_after_an_unclean_election_and_commits_lower_offsets_once_that_is_accepted()
+      throws IOException {
     TIDEMARK.createTopic(TOPIC, 1, Map.of("unclean-leader-election", "true"));
     try (Numbers numbers = new Numbers(TIDEMARK, TOPIC)) {
       InProcessNodes.await(numbers.write(10));
@@ -53,6 +56,10 @@ class LostLogTest {
     loseLog();
     try (Numbers numbers = new Numbers(TIDEMARK, TOPIC)) {
       InProcessNodes.await(numbers.write(6));
+
+      assertThatThrownBy(() -> GroupRun.consume(TIDEMARK, GROUP, TOPIC, 3))
+          .hasCauseInstanceOf(LogTruncationException.class);
+      InProcessNodes.await(TIDEMARK.client().admin().acceptLostPositions(GROUP));
 
       assertEquals(List.of("0", "1", "2"), GroupRun.consume(TIDEMARK, GROUP, TOPIC, 3));
       GroupDescription group = InProcessNodes.await(TIDEMARK.client().admin().describeGroup(GROUP));
