@@ -52,6 +52,7 @@ public final class NodeLifecycleFaults implements Workload {
 
   private final Simulation sim;
   private SimulatedNode drained;
+  private long nextOperatorCheckNanos;
   public boolean hadForcedRecovery;
 
   NodeLifecycleFaults(Simulation sim) {
@@ -148,6 +149,28 @@ public final class NodeLifecycleFaults implements Workload {
             : new ControllerRequest.ActivateBroker(drained.id),
         response -> {});
     return true;
+  }
+
+  /**
+   * Plays an operator who drains a dead node if the status asks for it, because the controller does
+   * not give up a log that a provisional leader's has never been compared with.
+   */
+  @Override
+  public void checkStep() {
+    if (!sim.faults.isHealed() || sim.now < nextOperatorCheckNanos) {
+      return;
+    }
+    nextOperatorCheckNanos = sim.now + 500 * MS;
+    MetadataImage image = sim.invariants.image();
+    image.partitions().values().stream()
+        .filter(PartitionState::provisional)
+        .flatMap(state -> state.elr().stream())
+        .filter(id -> sim.node(id).isDead && image.nodes().stateOf(id).lost())
+        .findAny()
+        .ifPresent(
+            id ->
+                sim.clients.sendToController(
+                    new ControllerRequest.DrainBroker(id), response -> {}));
   }
 
   private boolean killPermanently(SimulatedNode node, SeededRandom salt) {

@@ -186,7 +186,7 @@ public final class ReassignmentPlanner {
       countWaiting(
           before.containsAll(replicaCounts.nodes()) ? Obstacle.NO_NODE : Obstacle.NO_SPACE, 1);
     } else {
-      addMoveUnlessBlocked(id, target, purpose, obstacle());
+      addMoveUnlessBlocked(id, target, purpose, obstacleToCopying(id));
     }
   }
 
@@ -373,11 +373,16 @@ public final class ReassignmentPlanner {
   /**
    * Returns why the partition may not get a new replica now, or null if it may. A provisional
    * leader was elected while an eligible replica was missing, so its log may be short. A copy that
-   * joined the ISR would make its election final. Only healing and draining, which give a node up,
-   * may do that.
+   * joined the ISR would make its election final, and the missing replica's intact log would be
+   * lost. Only an operator may give that log up, by draining its node.
    */
   private @Nullable Obstacle obstacleToCopying(PartitionId id) {
-    return image.requirePartition(id).provisional() ? Obstacle.PROVISIONAL_LEADER : obstacle();
+    PartitionState state = image.requirePartition(id);
+    boolean awaitsComparison =
+        state.provisional()
+            && state.elr().stream()
+                .anyMatch(it -> image.nodes().stateOf(it).mode() == NodeState.Mode.ACTIVE);
+    return awaitsComparison ? Obstacle.PROVISIONAL_LEADER : obstacle();
   }
 
   /**

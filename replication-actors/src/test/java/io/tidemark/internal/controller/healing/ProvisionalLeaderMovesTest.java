@@ -2,6 +2,7 @@ package io.tidemark.internal.controller.healing;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.controller.ControllerFixture;
 import io.tidemark.internal.controller.placement.ReassignmentPlan;
 import io.tidemark.internal.controller.placement.ReassignmentPlan.Obstacle;
@@ -9,6 +10,7 @@ import io.tidemark.internal.controller.placement.ReassignmentPlanner;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterPartitionReassignment;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerRequest.DrainBroker;
 import io.tidemark.internal.protocol.controller.ControllerRequest.HostState;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.PartitionChanged;
@@ -46,6 +48,35 @@ class ProvisionalLeaderMovesTest {
         new CreateTopic(cluster.newTopicId(), "orders", 1, 2, Map.of()).withWantedReplicas(3));
 
     assertMoveWaits(planWithProvisionalLeaderOf("orders"));
+  }
+
+  @Test
+  void a_lost_node_whose_log_was_never_compared_is_replaced_only_after_it_is_drained() {
+    cluster.request(new CreateTopic(cluster.newTopicId(), "orders", 1, 2, Map.of()));
+    planWithProvisionalLeaderOf("orders");
+    cluster.decide(
+        changes -> {
+          changes.changeNode(MISSING, node -> node.withLost(true));
+          return null;
+        });
+
+    assertMoveWaits(ReassignmentPlanner.plan(cluster.image));
+    assertThat(planAfterDraining(MISSING).moves())
+        .extracting(ReassignmentPlan.Move::target)
+        .containsExactly(List.of(LEADER, SPARE));
+  }
+
+  @Test
+  void draining_a_provisional_leader_does_not_give_up_the_missing_replica() {
+    cluster.request(new CreateTopic(cluster.newTopicId(), "orders", 1, 2, Map.of()));
+    planWithProvisionalLeaderOf("orders");
+
+    assertMoveWaits(planAfterDraining(LEADER));
+  }
+
+  private ReassignmentPlan planAfterDraining(int node) {
+    assertThat(cluster.errorOf(new DrainBroker(node))).isEqualTo(ErrorCode.NONE);
+    return ReassignmentPlanner.plan(cluster.image);
   }
 
   private ReassignmentPlan planWithProvisionalLeaderOf(String topic) {
