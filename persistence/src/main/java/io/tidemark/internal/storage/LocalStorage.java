@@ -65,6 +65,10 @@ import org.slf4j.Logger;
 public final class LocalStorage implements Extension {
   private static final Logger LOG = EscapingLogger.of(LocalStorage.class);
   private static final Duration DISK_SPACE_INTERVAL = Duration.ofMillis(250);
+  private static final Duration NEW_SEGMENTS_INTERVAL = Duration.ofSeconds(1);
+
+  /** After a start, the disk is busy with recovery and catching up, which are more urgent. */
+  private static final Duration NEW_SEGMENTS_INITIAL_DELAY = Duration.ofMinutes(1);
 
   /** The size of the cache for index files, relative to {@code tidemark.memory}. */
   private static final double INDEX_CACHE_SHARE = 0.05;
@@ -180,6 +184,11 @@ public final class LocalStorage implements Extension {
         threads.watchdog(),
         settings.queueLimits().maxWait().dividedBy(10),
         this::expireWaitingWrites);
+    background.scheduleWithFixedDelay(
+        fatalFailures.failNodeOnError(logs::recordNewSegments),
+        NEW_SEGMENTS_INITIAL_DELAY.toMillis(),
+        NEW_SEGMENTS_INTERVAL.toMillis(),
+        TimeUnit.MILLISECONDS);
   }
 
   /**

@@ -43,6 +43,11 @@ final class LogCheckpointWriter {
     return checkpoint.deletedSequenceNr();
   }
 
+  /** Returns whether the stored checkpoint proves that the segment has entries. */
+  boolean coversStartOf(Segment segment) {
+    return checkpoint.durableSequenceNr() >= segment.header.firstSequenceNr();
+  }
+
   /** Writes the checkpoint if it has changed. The caller must have flushed the log that far. */
   void store(LogCheckpoint newCheckpoint) throws IOException {
     if (newCheckpoint.durableSequenceNr() > 0 && !newCheckpoint.equals(checkpoint)) {

@@ -26,6 +26,7 @@ final class LogContext {
   private final StorageMetrics metrics;
   private final Executor background;
   private final IndexPageCache indexCache = new IndexPageCache();
+  private final NewSegmentRecorder newSegments = new NewSegmentRecorder();
   private final List<LostWriteReplayer> replayers = new CopyOnWriteArrayList<>();
 
   /** Number of log folders created, and how many of them are flushed. */
@@ -89,6 +90,10 @@ final class LogContext {
 
   BackgroundFailures failures() {
     return failures;
+  }
+
+  NewSegmentRecorder newSegments() {
+    return newSegments;
   }
 
   IndexPageCache indexCache() {

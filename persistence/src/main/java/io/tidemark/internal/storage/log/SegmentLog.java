@@ -5,6 +5,7 @@ import io.tidemark.internal.storage.segment.EncodedAtomicWrite;
 import io.tidemark.internal.storage.segment.IndexFile;
 import io.tidemark.internal.storage.segment.RepairedSegment;
 import io.tidemark.internal.storage.segment.Segment;
+import io.tidemark.internal.storage.segment.SegmentHeader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -108,6 +109,8 @@ public final class SegmentLog {
   private void openFiles() throws IOException {
     if (files.segments() == null || failure.needsRepair()) {
       files.open(logEnd, checkpoints::initialize);
+      // The previous process may have crashed before it could record its newest segment.
+      context.newSegments().add(this);
       for (boolean more = true; more; ) {
         more = removeDeletedSegment();
       }
@@ -199,6 +202,9 @@ public final class SegmentLog {
       Segment segment = chain.prepareAppend(write, entries, logEnd);
       long position = segment.append(entries, preallocate);
       segment.index.add(entries, position);
+      if (position == SegmentHeader.SIZE) {
+        context.newSegments().add(this);
+      }
       UnflushedWrite appended =
           new UnflushedWrite(this, segment, position, entries, write.lastSequenceNr());
       logEnd.markAppended(write.lastSequenceNr());
@@ -359,6 +365,28 @@ public final class SegmentLog {
    */
   public void checkpoint() throws IOException {
     deleteTo(0);
+  }
+
+  /**
+   * Writes a checkpoint if the stored one ends before the last segment, and returns whether it did.
+   * A log that is closed or has failed is left alone.
+   */
+  boolean checkpointIfSegmentIsNew() throws IOException {
+    synchronized (flushLock) {
+      synchronized (this) {
+        SegmentChain chain = files.segments();
+        Segment last = chain == null ? null : chain.lastSegment();
+        if (last == null
+            || last.isEmpty()
+            || checkpoints.coversStartOf(last)
+            || failure.hasFailed()
+            || !context.files().isUsable()) {
+          return false;
+        }
+      }
+      checkpoint();
+      return true;
+    }
   }
 
   /**

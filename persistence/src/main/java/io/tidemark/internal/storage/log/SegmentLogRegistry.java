@@ -157,6 +157,14 @@ public final class SegmentLogRegistry implements JournalEntrySource {
     return logs.values().stream().mapToLong(SegmentLog::truncatedBytes).sum();
   }
 
+  /**
+   * Records for a few logs that they have begun a new segment file, so that recovery notices if the
+   * file is missing. Call it regularly on the background thread.
+   */
+  public void recordNewSegments() {
+    context.newSegments().recordSome();
+  }
+
   /** Returns whether file access is still allowed. */
   public boolean isUsable() {
     return files.isUsable();

@@ -16,6 +16,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class LogRecoveryTest {
   private static final Path THREAD_IO = Path.of("/proc/thread-self/io");
@@ -192,6 +194,39 @@ class LogRecoveryTest {
     fixture.restart();
 
     assertThrows(DamagedLogException.class, () -> fixture.log("a").recover());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, false", "1, true", "8, false", "8, true"})
+  void a_missing_newest_segment_is_damage_after_a_crash(int entries, boolean hasCrashedBefore)
+      throws IOException {
+    for (int i = 1; i <= entries; i++) {
+      fixture.commit("a", i, BIG);
+      if (!hasCrashedBefore) {
+        fixture.logs().recordNewSegments();
+      }
+    }
+    if (hasCrashedBefore) {
+      fixture.restart();
+      fixture.log("a").recover();
+      fixture.logs().recordNewSegments();
+    }
+    Files.delete(fixture.segments("a").getLast());
+
+    fixture.restart();
+
+    assertThrows(DamagedLogException.class, () -> fixture.log("a").recover());
+  }
+
+  @Test
+  void recording_new_segments_does_not_bring_back_a_removed_log() throws IOException {
+    fixture.commit("a", 1, "one");
+    Path folder = fixture.logs().folder("a");
+    fixture.logs().remove("a", () -> Files.move(folder, directory.resolve("trash")));
+
+    fixture.logs().recordNewSegments();
+
+    assertThat(folder).doesNotExist();
   }
 
   @Test
