@@ -229,7 +229,8 @@ public final class ReplicaCore {
     boolean sameRole =
         oldView != null
             && newView.state().leaderEpoch() == oldView.state().leaderEpoch()
-            && newView.brokerEpoch() == oldView.brokerEpoch();
+            && newView.brokerEpoch() == oldView.brokerEpoch()
+            && newView.awaitsLogComparison() == oldView.awaitsLogComparison();
     // A restore usually ends with a new leader epoch. After a forced quorum recovery, it ends
     // without one, and the replica must become idle to take part in the election.
     boolean restoreHasEnded = role instanceof RestoringRole && newView.restore().source() == null;
@@ -273,6 +274,9 @@ public final class ReplicaCore {
     RestoreState restore = view().restore().source();
     if (leaderId() == self) {
       becomeLeader(step);
+    } else if (view().awaitsLogComparison()) {
+      // Following could truncate committed records that the leader's disk has lost.
+      role = Idle.UNATTACHED;
     } else if (leaderId() != PartitionState.NO_LEADER) {
       becomeFollower(step);
     } else if (restore != null) {

@@ -79,6 +79,18 @@ class PartitionViewTrackerTest {
   }
 
   @Test
+  void an_eligible_replica_may_follow_a_provisional_leader_only_while_its_broker_is_unfenced() {
+    topic();
+    var state = partitionOn(1, 2).leader(2).isr(List.of(2)).elr(List.of(1)).partitionEpoch(1);
+    apply(new PartitionChanged(PARTITION, state.build().asProvisional()));
+    assertTrue(views.pollViews(image, 0, 0).get(PARTITION).awaitsLogComparison());
+
+    apply(new BrokerUnfenced(1, 0));
+
+    assertFalse(views.pollViews(image, 0, 0).get(PARTITION).awaitsLogComparison());
+  }
+
+  @Test
   void an_unconfirmed_update_is_resent() {
     topic();
     views.pollViews(image, 0, 0);

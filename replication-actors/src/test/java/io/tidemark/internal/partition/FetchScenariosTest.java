@@ -331,6 +331,23 @@ class FetchScenariosTest {
   }
 
   @Test
+  void a_fenced_eligible_replica_truncates_nothing_for_a_provisional_leader() {
+    a.inEpoch(0).withBatchUpTo(5).withHighWatermark(5);
+    b.inEpoch(0).withBatchUpTo(5).withHighWatermark(5).withBatchUpTo(10);
+    b.eligible = false;
+    scenario.replica(C).eligible = false;
+
+    scenario.minInsync(2).electProvisionally(A, /* leaderEpoch= */ 1);
+    scenario.settle();
+    assertEquals(10, b.endOffset());
+
+    b.eligible = true;
+    scenario.sendViews();
+    scenario.settle();
+    assertEquals(5, b.endOffset());
+  }
+
+  @Test
   void a_fetched_batch_with_an_invalid_record_count_and_offset_delta_is_not_appended() {
     a.inEpoch(0).withBatchUpTo(5);
     b.inEpoch(0).withBatchUpTo(5);

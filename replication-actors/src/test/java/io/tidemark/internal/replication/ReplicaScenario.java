@@ -288,7 +288,14 @@ public final class ReplicaScenario {
       }
     }
     return new PartitionView(
-        PARTITION, withUncleanEpoch(), self.brokerEpoch, self.rack, topic, peers, restore);
+        PARTITION,
+        withUncleanEpoch(),
+        self.brokerEpoch,
+        self.rack,
+        topic,
+        peers,
+        restore,
+        state.awaitsLogOf(id) && !self.eligible);
   }
 
   private void start(ScenarioReplica replica) {

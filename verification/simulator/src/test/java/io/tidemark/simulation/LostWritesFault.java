@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.Simulation.MS;
 
+import io.tidemark.internal.controller.partition.OfflineReplicas;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -150,6 +151,7 @@ public final class LostWritesFault {
         before.leader() == PartitionState.NO_LEADER && after.leader() != PartitionState.NO_LEADER;
     if (isElection && before.hasAllCommittedRecords(victim.id())) {
       if (!sim.invariants.partition(partition).hasCommittedRecords(sim.node(after.leader()))
+          && !mustAwaitIntactReplica(partition, before)
           && wasNoIntactReplicaInTime(before, reports)) {
         throw new BeyondGuarantee();
       }
@@ -159,6 +161,12 @@ public final class LostWritesFault {
     if (after.isr().contains(victim.id()) || !after.hasAllCommittedRecords(victim.id())) {
       shortened.remove(partition);
     }
+  }
+
+  /** Returns whether an intact replica is live, for which the election waits without a limit. */
+  private boolean mustAwaitIntactReplica(PartitionId partition, PartitionState state) {
+    return OfflineReplicas.minIsr(sim.invariants.image(), partition) > 1
+        && otherCompleteReplicas(state).stream().anyMatch(id -> isLive(id, state));
   }
 
   /**

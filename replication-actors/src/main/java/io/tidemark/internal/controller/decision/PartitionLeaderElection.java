@@ -166,6 +166,17 @@ public final class PartitionLeaderElection {
   }
 
   /**
+   * Removes a provisional leader from the ISR before an eligible replica becomes live without a
+   * restart, because its broker is unfenced or its log is online again. The election is then
+   * repeated with that replica's log.
+   */
+  public Optional<PartitionState> handleReplicaReturn(PartitionState state, int brokerId) {
+    return state.awaitsLogOf(brokerId)
+        ? computeNextState(state, /* isr= */ Set.of(), state.recovering())
+        : Optional.empty();
+  }
+
+  /**
    * Removes a broker that is shutting down from the ISR, if another member can lead. The last
    * member stays until it is fenced, so that the partition works until the process ends.
    */

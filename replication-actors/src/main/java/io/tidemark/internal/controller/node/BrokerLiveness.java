@@ -115,10 +115,7 @@ public final class BrokerLiveness {
     return new HeartbeatAnswered(ErrorCode.NONE, updated.fenced(), mayShutDown, time);
   }
 
-  /**
-   * Begins a broker's controlled shutdown, or unfences it. Unfencing changes no partition, because
-   * a fenced broker is in no ISR.
-   */
+  /** Begins a broker's controlled shutdown, or unfences it. */
   private void updateStatus(
       RegisteredBroker broker, Heartbeat request, boolean isStale, MetadataBatchBuilder changes) {
     int id = broker.id();
@@ -128,9 +125,29 @@ public final class BrokerLiveness {
           Set.of(id), (election, state) -> election.handleControlledShutdown(state, id));
       sessions.recordStatusChange(id, changes.image().nextOffset());
     } else if (!isStale && mayUnfence(broker, request)) {
-      changes.add(new BrokerUnfenced(id, broker.epoch()));
-      sessions.recordStatusChange(id, changes.image().nextOffset());
+      unfence(broker, changes);
     }
+  }
+
+  /**
+   * Unfences a broker. A fenced broker is in no ISR, so only partitions with a provisional leader
+   * change. They go first, because the broker's replicas follow that leader once it is unfenced.
+   */
+  private void unfence(RegisteredBroker broker, MetadataBatchBuilder changes) {
+    int id = broker.id();
+    for (PartitionId partition : changes.image().partitionsOn(id)) {
+      if (changes.image().requirePartition(partition).awaitsLogOf(id)) {
+        changes.addStep(
+            batch ->
+                batch.reelect(
+                    partition, (election, state) -> election.handleReplicaReturn(state, id)));
+      }
+    }
+    changes.addStep(
+        batch -> {
+          batch.add(new BrokerUnfenced(id, broker.epoch()));
+          sessions.recordStatusChange(id, batch.image().nextOffset());
+        });
   }
 
   /**

@@ -29,7 +29,7 @@ import java.util.concurrent.TimeUnit;
  * writes without its node noticing. If that replica became the leader, the others would truncate
  * their intact copies. This class therefore asks the live replicas where their logs end, and elects
  * the furthest ({@link LogComparison}). It decides as soon as all replicas have responded, and
- * waits a bounded time for a missing one. The responses are kept only in memory, so a new
+ * waits a bounded time for one that is down. The responses are kept only in memory, so a new
  * controller asks again.
  *
  * <p>Invariant: an election is clean only if a complete replica, that is, a member of the ISR or of
@@ -190,6 +190,10 @@ public final class LogComparisonElections {
     if (!allResponded && poll.waitedNanos(nowNanos) < maxWaitNanos(reason, logs)) {
       return;
     }
+    if (reason == Reason.COMPLETE_REPLICA_IS_LIVE
+        && mustHearRunningReplica(partition, logs, changes)) {
+      return;
+    }
     uncleanElectionRequests.remove(partition);
 
     if (reason == Reason.COMPLETE_REPLICA_IS_LIVE
@@ -240,6 +244,19 @@ public final class LogComparisonElections {
       return Optional.of(Reason.ALL_REPLICAS_HAVE_RETURNED);
     }
     return Optional.empty();
+  }
+
+  /**
+   * Returns whether a clean election must wait, without a time limit, for a complete replica that
+   * is live but silent. That replica would follow the winner at once, and truncate what may be the
+   * only intact log. A topic with a min ISR of 1 has chosen availability instead.
+   */
+  private static boolean mustHearRunningReplica(
+      PartitionId partition, LogComparison logs, MetadataBatchBuilder changes) {
+    return !logs.hasTwoCompleteLogs()
+        && OfflineReplicas.minIsr(changes.image(), partition) > 1
+        && changes.electionOf(partition).liveReplicas(logs.state()).stream()
+            .anyMatch(id -> logs.state().hasAllCommittedRecords(id) && !logs.hasReported(id));
   }
 
   /** Returns how long the election waits for the next replica before it decides without it. */

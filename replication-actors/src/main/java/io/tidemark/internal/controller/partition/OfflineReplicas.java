@@ -63,6 +63,8 @@ public final class OfflineReplicas {
     for (PartitionId partition : request.online()) {
       PartitionState state = changes.image().partition(partition);
       if (state != null && state.offline().contains(brokerId)) {
+        changes.reelect(
+            partition, (election, current) -> election.handleReplicaReturn(current, brokerId));
         setOffline(partition, brokerId, /* isOffline= */ false, changes);
         changes.reelect(partition, PartitionLeaderElection::bumpLeaderEpoch);
       }

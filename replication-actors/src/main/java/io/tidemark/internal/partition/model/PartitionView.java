@@ -15,6 +15,8 @@ import java.util.Map;
  * @param rack this broker's rack; empty when unknown
  * @param peers the other brokers that have a replica of the partition, by broker ID
  * @param restore how a restore from a backup affects the topic, for example by pausing retention
+ * @param awaitsLogComparison whether this replica must not follow the leader, because the leader is
+ *     provisional, and the controller cannot ask for this log while the replica is not live
  */
 public record PartitionView(
     PartitionId partition,
@@ -23,10 +25,31 @@ public record PartitionView(
     String rack,
     ReplicaTopicConfig topic,
     Map<Integer, Peer> peers,
-    TopicRestoreState restore) {
+    TopicRestoreState restore,
+    boolean awaitsLogComparison) {
 
   public PartitionView {
     peers = Map.copyOf(peers);
+  }
+
+  /** Creates the view of a replica that may follow its leader. */
+  public PartitionView(
+      PartitionId partition,
+      PartitionState state,
+      long brokerEpoch,
+      String rack,
+      ReplicaTopicConfig topic,
+      Map<Integer, Peer> peers,
+      TopicRestoreState restore) {
+    this(
+        partition,
+        state,
+        brokerEpoch,
+        rack,
+        topic,
+        peers,
+        restore,
+        /* awaitsLogComparison= */ false);
   }
 
   /**
@@ -41,7 +64,8 @@ public record PartitionView(
 
   /** Returns the same view with a newer partition state from the controller. */
   public PartitionView withState(PartitionState newState) {
-    return new PartitionView(partition, newState, brokerEpoch, rack, topic, peers, restore);
+    return new PartitionView(
+        partition, newState, brokerEpoch, rack, topic, peers, restore, awaitsLogComparison);
   }
 
   /**

@@ -9,6 +9,7 @@ import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ElectLeader;
+import io.tidemark.internal.protocol.controller.ControllerRequest.ReportReplicas;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
 import java.util.List;
 import java.util.Map;
@@ -108,6 +109,64 @@ class OutageElectionTest {
 
     assertThat(leaderOf(orders)).isEqualTo(2);
     assertThat(controller.state(orders).uncleanEpoch()).isZero();
+  }
+
+  @Test
+  void a_running_eligible_replica_is_awaited_for_as_long_as_it_takes_to_report_its_log() {
+    loseLastWriteOn(1);
+    controller.failOver();
+    restart(1, 2);
+
+    controller.run(3 * EXTENDED_WAIT, 1, 2);
+    assertThat(leaderOf(orders)).isEqualTo(NO_LEADER);
+    assertThat(leaderOf(minIsrOne)).isEqualTo(1);
+    reportIntactLogs(2);
+    controller.run(SESSION_TIMEOUT + 2 * MOMENT, 1, 2);
+
+    assertThat(leaderOf(orders)).isEqualTo(2);
+  }
+
+  @Test
+  void the_wait_for_a_silent_replica_ends_when_its_node_stops() {
+    reportIntactLogs(1);
+    controller.failOver();
+    restart(1, 2);
+    controller.run(2 * EXTENDED_WAIT, 1, 2);
+
+    controller.run(SESSION_TIMEOUT + MOMENT, 1);
+
+    assertThat(leaderOf(orders)).isEqualTo(1);
+  }
+
+  @Test
+  void a_provisional_leader_is_replaced_when_an_intact_replica_is_unfenced_without_a_restart() {
+    loseLastWriteOn(1);
+    controller.failOver();
+    restart(1, 2);
+    controller.run(EXTENDED_WAIT + MOMENT, 1);
+    assertThat(leaderOf(orders)).isEqualTo(1);
+    reportIntactLogs(2);
+
+    controller.run(SESSION_TIMEOUT + MOMENT, 1, 2);
+
+    assertThat(leaderOf(orders)).isEqualTo(2);
+  }
+
+  @Test
+  void a_provisional_leader_is_replaced_when_an_intact_replica_comes_online_again() {
+    loseLastWriteOn(1);
+    controller.failOver();
+    restart(1, 2);
+    long brokerEpoch = controller.brokerEpoch(2);
+    controller.request(new ReportReplicas(2, brokerEpoch, List.of(orders), List.of(), List.of()));
+    controller.run(EXTENDED_WAIT + MOMENT, 1, 2);
+    assertThat(leaderOf(orders)).isEqualTo(1);
+    reportIntactLogs(2);
+
+    controller.request(new ReportReplicas(2, brokerEpoch, List.of(), List.of(), List.of(orders)));
+    controller.run(SESSION_TIMEOUT + MOMENT, 1, 2);
+
+    assertThat(leaderOf(orders)).isEqualTo(2);
   }
 
   @Test

@@ -139,13 +139,35 @@ final class ReplayedController {
     reportedLogs.add(report);
   }
 
-  /** Starts an election, delivers the reported logs, and lets the wait for the others time out. */
+  /**
+   * Starts an election, delivers the reported logs, and lets the wait for the others time out. The
+   * model also elects without a live replica for which the controller would wait, so the silent
+   * brokers are fenced meanwhile.
+   */
   void elect() {
+    List<Integer> silent =
+        BROKERS.stream()
+            .filter(it -> !metadata.image().requireBroker(it).fenced() && !hasReported(it))
+            .toList();
+    for (int broker : silent) {
+      metadata.add(
+          new MetadataRecord.BrokerFenced(broker, brokerEpoch(broker), /* expired= */ true));
+    }
     LogComparisonElections elections =
         new LogComparisonElections(metadata.image(), SESSION_TIMEOUT_NANOS);
     List<ControllerEffect> ignoredEffects = new ArrayList<>();
     elections.advance(metadata, NOW, ignoredEffects);
     reportedLogs.forEach(report -> elections.handleLogEnd(report, metadata.image(), NOW));
     elections.advance(metadata, AFTER_ALL_TIMEOUTS, ignoredEffects);
+    silent.forEach(this::unfence);
+  }
+
+  private boolean hasReported(int broker) {
+    return reportedLogs.stream()
+        .anyMatch(
+            report ->
+                report.brokerId() == broker
+                    && report.brokerEpoch() == brokerEpoch(broker)
+                    && report.partitionEpoch() == state().partitionEpoch());
   }
 }

@@ -152,6 +152,11 @@ public record PartitionState(
     return isr.contains(replica) || elr.contains(replica);
   }
 
+  /** Returns whether the leader is provisional, and this replica's log may be more complete. */
+  public boolean awaitsLogOf(int replica) {
+    return provisional && elr.contains(replica);
+  }
+
   @Override
   public int replicationFactor() {
     return replicas.size() - Math.max(adding.size(), removing.size());
