@@ -57,6 +57,13 @@ import org.junit.jupiter.params.provider.EnumSource;
 class LogCompactorTest {
   private static final long TIME = ScenarioBatches.TIMESTAMP;
   private static final int LOG_APPEND_TIME_ATTRIBUTE = 8;
+  private static final CompactionSizes ROOM_FOR_EIGHT_MARKS =
+      new CompactionSizes(
+          /* keyMapBytes= */ 240,
+          /* replacedRecordsBytes= */ 1,
+          /* readBytes= */ 200,
+          /* eventBytes= */ 100,
+          /* batchBytes= */ 100);
 
   private CompactedPartition partition =
       CompactedPartition.withSingleReplica(DEFAULT, TINY_BUFFERS);
@@ -450,19 +457,31 @@ class LogCompactorTest {
 
   /** Checks scenario c13 of docs/internals/protocol.md. */
   @Test
-  void compaction_takes_several_passes_when_the_memory_for_marking_records_runs_out() {
+  void compaction_takes_several_passes_when_the_memory_for_keys_and_for_marks_runs_out() {
     startWith(
-        new CompactionSizes(
-            /* keyMapBytes= */ 240,
-            /* replacedRecordsBytes= */ 1,
-            /* readBytes= */ 200,
-            /* eventBytes= */ 100,
-            /* batchBytes= */ 100),
+        ROOM_FOR_EIGHT_MARKS,
+        builder(
+                IntStream.range(0, 160)
+                    .mapToObj(i -> "k" + i % 80 + "=" + i)
+                    .toArray(String[]::new))
+            .build(0, -1));
+
+    partition.compact(1);
+
+    assertThat(partition.values(1))
+        .isEqualTo(IntStream.range(80, 160).mapToObj(String::valueOf).toList());
+    assertThat(partition.status(1).passes()).isGreaterThan(2);
+  }
+
+  @Test
+  void a_pass_without_memory_for_its_marks_still_removes_all_that_a_record_supersedes() {
+    startWith(
+        ROOM_FOR_EIGHT_MARKS,
         builder(IntStream.range(0, 60).mapToObj(i -> "k" + i % 2 + "=" + i).toArray(String[]::new))
             .build(0, -1));
 
     assertEquals(List.of(recordAt(58, "k0", "58"), recordAt(59, "k1", "59")), partition.records(1));
-    assertThat(partition.status(1).passes()).isGreaterThan(5);
+    assertThat(partition.status(1).passes()).as("the second finds nothing").isLessThanOrEqualTo(2);
   }
 
   /** Checks scenario c13 of docs/internals/protocol.md. */

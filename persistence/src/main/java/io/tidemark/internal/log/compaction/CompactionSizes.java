@@ -7,7 +7,7 @@ package io.tidemark.internal.log.compaction;
  *
  * @param keyMapBytes memory for keys. If they do not fit, the pass reads the log several times
  * @param replacedRecordsBytes memory for the bit set of superseded records. If it is used up, the
- *     remaining records are left for the next pass
+ *     keys that are not in the key map are left for the next pass
  * @param readBytes size of one read, which is one step of the pass. From 512 KiB on, each buffer
  *     can start a cycle of the G1 collector
  * @param eventBytes the size of the compacted batches in one journal event. Producers' appends may

@@ -50,9 +50,18 @@ public final class LogCompactor {
     }
     CompactionStepResult progress = markPhase.step(source);
     if (progress instanceof CompactionStepResult.Marked marked) {
+      // A full bit set must not leave a part of the records that one deletion supersedes, because
+      // journal queries tell from one of them whether all are still there. So the keys are kept.
+      SweepPhase.Superseded superseded =
+          new SweepPhase.Superseded(
+              replaced, marked.isPartial() ? markPhase::isReplacedInLastRound : _ -> false);
       sweepPhase =
           new SweepPhase(
-              plan, sizes, replaced, marked.firstDirtyOffset(), markPhase.producerHeadersToKeep());
+              plan,
+              sizes,
+              superseded,
+              marked.firstDirtyOffset(),
+              markPhase.producerHeadersToKeep());
       markPhase = null;
     }
     return progress;

@@ -215,6 +215,18 @@ final class MarkPhase {
   }
 
   /**
+   * Returns whether the last round's keys supersede the record. The sweep asks this if the bit set
+   * has run out of memory.
+   */
+  boolean isReplacedInLastRound(RecordReader record) {
+    if (!record.hasKey() || (record.offset() >= roundEndOffset && firstOffsetWithinMinLag < 0)) {
+      return false;
+    }
+    pendingLookups.add(record, /* recordIndex= */ -1, /* replacesBelow= */ 0);
+    return pendingLookups.drain(keys).getFirst().isReplacedIn(keys);
+  }
+
+  /**
    * Adds a batch's records to the size statistics, and queues their keys for the lookup that shows
    * whether they are superseded.
    */
@@ -284,7 +296,7 @@ final class MarkPhase {
           dirtyBytes -= record.bytes();
         }
       } else {
-        // A superseded record that does not fit into the bit set stays until the next pass.
+        // A superseded record that does not fit into the bit set is looked up again by the sweep.
         isPartial |= isReplaced;
         if (record.isTombstone() && !isDirty) {
           keepsTombstones |= isData;

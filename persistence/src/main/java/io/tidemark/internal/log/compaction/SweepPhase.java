@@ -20,15 +20,22 @@ import java.util.function.Predicate;
  * log switches to them only with the last event, so an interrupted sweep loses nothing.
  */
 final class SweepPhase {
+  /**
+   * The records that the mark phase has found to be superseded.
+   *
+   * @param overflow tests for those that did not fit into the bit set
+   */
+  record Superseded(ReplacedRecords marked, Predicate<RecordReader> overflow) {}
+
   private final CompactionPassPlan plan;
   private final int eventBytes;
-  private final ReplacedRecords replaced;
+  private final Superseded superseded;
   private final long firstDirtyOffset;
   private final LongPredicate keepsProducerHeader;
   private final OffsetRangeScanner scanner;
   private final BatchRewriter rewriter;
 
-  /** The index of the next record's bit in {@code replaced}. */
+  /** The index of the next record's bit in {@link ReplacedRecords}. */
   private long recordIndex;
 
   private long tombstonesRemovedBelow;
@@ -37,12 +44,12 @@ final class SweepPhase {
   SweepPhase(
       CompactionPassPlan plan,
       CompactionSizes sizes,
-      ReplacedRecords replaced,
+      Superseded superseded,
       long firstDirtyOffset,
       LongPredicate keepsProducerHeader) {
     this.plan = plan;
     this.eventBytes = sizes.eventBytesFor(plan.log().liveBytes());
-    this.replaced = replaced;
+    this.superseded = superseded;
     this.firstDirtyOffset = firstDirtyOffset;
     this.keepsProducerHeader = keepsProducerHeader;
     this.scanner =
@@ -98,11 +105,14 @@ final class SweepPhase {
    * counts the records, so it must be called once for each, in order.
    */
   private boolean survives(RecordReader record) {
-    if (replaced.contains(recordIndex++) || record.offset() < plan.log().startOffset()) {
+    if (superseded.marked().contains(recordIndex++) || record.offset() < plan.log().startOffset()) {
       return false;
     }
     if (plan.isExpiredTombstone(record)) {
       tombstonesRemovedBelow = Math.max(tombstonesRemovedBelow, record.offset() + 1);
+      return false;
+    }
+    if (superseded.overflow().test(record)) {
       return false;
     }
     hasKeptTombstone |= record.offset() < firstDirtyOffset && KeepFromHeader.isTombstone(record);
