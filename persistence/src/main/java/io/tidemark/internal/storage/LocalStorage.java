@@ -437,11 +437,11 @@ public final class LocalStorage implements Extension {
     if (log == null) {
       return;
     }
-    if (repairer.isRepairing(persistenceId)) {
-      throw new IOException("the log is being repaired");
-    }
-    SegmentEraser.erase(
-        log, () -> latestStates.stateOf(persistenceId), belowOffset, diskSpace::freeBytes);
+    repairer.runErasure(
+        persistenceId,
+        () ->
+            SegmentEraser.erase(
+                log, () -> latestStates.stateOf(persistenceId), belowOffset, diskSpace::freeBytes));
   }
 
   private void scheduleWriteAheadErasure(Duration delay) {

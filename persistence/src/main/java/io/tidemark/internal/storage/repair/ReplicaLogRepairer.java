@@ -4,6 +4,7 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.log.repair.ReplacementBatches;
+import io.tidemark.internal.storage.files.DiskOperation;
 import io.tidemark.internal.storage.files.LogFolderNames;
 import io.tidemark.internal.storage.log.SegmentLog;
 import io.tidemark.internal.storage.log.SegmentLogRegistry;
@@ -13,6 +14,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
@@ -43,6 +45,9 @@ public final class ReplicaLogRepairer {
   private final BiConsumer<String, LogState> onStateCorrected;
   private final BatchSalvager salvager = new BatchSalvager();
   private final Map<String, LogRepairAttempt> attempts = new ConcurrentHashMap<>();
+
+  /** The logs that are being erased, and for which no repair has begun meanwhile. */
+  private final Set<String> undisturbedErasures = ConcurrentHashMap.newKeySet();
 
   /** Lets {@code close} wait for the running steps, which share the read lock. */
   private final ReadWriteLock stepLock = new ReentrantReadWriteLock();
@@ -116,13 +121,30 @@ public final class ReplicaLogRepairer {
               latestStates.apply(persistenceId),
               corrected -> onStateCorrected.accept(persistenceId, corrected));
       attempts.put(persistenceId, new LogRepairAttempt(log, base));
+      undisturbedErasures.remove(persistenceId);
     }
     return attempts.get(persistenceId);
   }
 
-  /** Returns whether a repair of the log has begun and not ended. */
-  public boolean isRepairing(String persistenceId) {
-    return attempts.containsKey(persistenceId);
+  /**
+   * Runs an erasure of the log's deleted records. A repair that overlaps it may have copied those
+   * records, and put its file in the place of the erased one.
+   *
+   * @throws IOException if the erasure fails or a repair overlaps it, so that it must be repeated
+   */
+  public void runErasure(String persistenceId, DiskOperation erasure) throws IOException {
+    undisturbedErasures.add(persistenceId);
+    try {
+      if (attempts.containsKey(persistenceId)) {
+        throw new IOException("the log is being repaired");
+      }
+      erasure.run();
+      if (!undisturbedErasures.contains(persistenceId)) {
+        throw new IOException("a repair of the log began during the erasure");
+      }
+    } finally {
+      undisturbedErasures.remove(persistenceId);
+    }
   }
 
   /** Ends the attempt for this log, if there is one. */

@@ -11,11 +11,13 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.repair.RepairProgress;
+import io.tidemark.internal.log.repair.ReplacementBatches;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.record.RecordReader;
+import io.tidemark.internal.storage.files.DiskOperation;
 import io.tidemark.internal.storage.files.SimulatedDisk;
 import io.tidemark.internal.storage.repair.RepairableReplica;
 import io.tidemark.jvm.Seeds;
@@ -175,6 +177,29 @@ class SegmentEraserTest {
     replica.flipBit(file, new String(Files.readAllBytes(file), ISO_8859_1).indexOf("<2>"));
 
     assertThat(replica.repairFrom(peer)).isInstanceOf(RepairProgress.Finished.class);
+
+    assertHasExactly(replica, 2, 8);
+  }
+
+  @Test
+  void an_erasure_that_overlaps_a_repair_fails_so_that_it_is_repeated() throws IOException {
+    appendUpTo(8);
+    replica.write(new LogEvent.LogStartAdvanced(2));
+    replica.saveSnapshot();
+    DiskOperation erasure = () -> erase(replica);
+    DiskOperation erasureDuringWholeRepair =
+        () -> {
+          erasure.run();
+          assertThat(replica.repairFrom()).isInstanceOf(RepairProgress.Finished.class);
+        };
+
+    assertThatThrownBy(() -> replica.repairer.runErasure(ID, erasureDuringWholeRepair))
+        .hasMessageContaining("began during the erasure");
+    replica.repairer.runStep(ID, ReplacementBatches.NONE, /* isReplicaStopped= */ false);
+    assertThatThrownBy(() -> replica.repairer.runErasure(ID, erasure))
+        .hasMessageContaining("is being repaired");
+    replica.repairer.abandon(ID);
+    replica.repairer.runErasure(ID, erasure);
 
     assertHasExactly(replica, 2, 8);
   }

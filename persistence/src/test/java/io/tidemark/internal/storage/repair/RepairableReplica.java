@@ -40,7 +40,7 @@ public final class RepairableReplica {
   public final SegmentLogRegistry logs;
   final SnapshotFiles snapshots;
   public final QuarantineDirectory quarantine;
-  final ReplicaLogRepairer repairer;
+  public final ReplicaLogRepairer repairer;
 
   /** Empty until {@link #recover}, as in a new process. */
   public LogState state = LogState.EMPTY;
