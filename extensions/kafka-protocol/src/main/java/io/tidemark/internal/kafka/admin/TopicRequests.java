@@ -310,6 +310,11 @@ public final class TopicRequests {
     if (existingTopic != null && TopicConfig.isOnlyCompacted(existingTopic.allConfigs())) {
       return CompletableFuture.completedFuture(result.setErrorCode(Errors.POLICY_VIOLATION.code()));
     }
+    if (!caller.isWaiting().getAsBoolean()) {
+      // The client may have repeated the request elsewhere, and have written new records since.
+      return CompletableFuture.completedFuture(
+          result.setErrorCode(Errors.REQUEST_TIMED_OUT.code()));
+    }
     var completion = new CompletableFuture<DeleteRecordsPartitionResult>();
     broker.sendToReplica(
         caller,

@@ -45,6 +45,12 @@ public final class GroupCoordinatorGateway {
               "consumer groups are paused until the restore is finished"));
       return;
     }
+    if (isDeletion(request) && !caller.isWaiting().getAsBoolean()) {
+      // The client may have repeated the request, and the group may have committed offsets since.
+      onResponse.accept(
+          request.errorResponse(ErrorCode.REQUEST_TIMED_OUT, "the client has disconnected"));
+      return;
+    }
     // Completing this future cancels its timeout, which would otherwise keep the request in memory.
     CompletableFuture<GroupResponse> firstResponse = new CompletableFuture<>();
     firstResponse
@@ -60,6 +66,11 @@ public final class GroupCoordinatorGateway {
         request.errorResponse(ErrorCode.NOT_COORDINATOR, "the coordinator does not answer"),
         timeout.toMillis(),
         TimeUnit.MILLISECONDS);
+  }
+
+  private static boolean isDeletion(GroupRequest request) {
+    return request instanceof GroupRequest.DeleteGroup
+        || request instanceof GroupRequest.DeleteOffsets;
   }
 
   private static boolean asksForPartitions(GroupRequest request) {
