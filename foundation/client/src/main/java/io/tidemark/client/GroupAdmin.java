@@ -18,7 +18,6 @@ import io.tidemark.internal.protocol.group.GroupRequest.DeleteGroup;
 import io.tidemark.internal.protocol.group.GroupRequest.DeleteOffsets;
 import io.tidemark.internal.protocol.group.GroupRequest.DescribeGroup;
 import io.tidemark.internal.protocol.group.GroupRequest.ListGroups;
-import io.tidemark.internal.protocol.group.GroupResponse;
 import io.tidemark.internal.protocol.group.GroupResponse.GroupDescribed;
 import io.tidemark.internal.protocol.group.GroupResponse.GroupsListed;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
@@ -329,9 +328,7 @@ final class GroupAdmin {
   }
 
   CompletionStage<Done> delete(String groupId) {
-    return coordinators
-        .send(new DeleteGroup(groupId), GroupResponse.Done.class)
-        .thenApply(done -> Done.getInstance());
+    return coordinators.change(new DeleteGroup(groupId));
   }
 
   CompletionStage<Done> deleteOffsets(String groupId, TopicDescription topic) {
@@ -339,8 +336,6 @@ final class GroupAdmin {
         IntStream.range(0, topic.partitions().size())
             .mapToObj(i -> new PartitionId(topic.topicId(), i))
             .toList();
-    return coordinators
-        .send(new DeleteOffsets(groupId, partitions), GroupResponse.Done.class)
-        .thenApply(done -> Done.getInstance());
+    return coordinators.change(new DeleteOffsets(groupId, partitions));
   }
 }

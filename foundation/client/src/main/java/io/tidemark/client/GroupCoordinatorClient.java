@@ -6,6 +6,7 @@ import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupChangeCall;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
 import io.tidemark.internal.protocol.group.GroupRequest.FetchOffsets;
@@ -19,8 +20,10 @@ import io.tidemark.internal.wire.BrokerMessage.GroupAnswered;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import java.time.Duration;
 import java.util.List;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import java.util.function.Supplier;
 
 /** Finds the coordinator of a consumer group, and sends requests to it. */
@@ -58,7 +61,45 @@ final class GroupCoordinatorClient {
             /* version= */ 0,
             /* sequence= */ 0,
             offsets);
-    return send(request, GroupResponse.Done.class).thenApply(done -> Done.getInstance());
+    return change(request);
+  }
+
+  /**
+   * Changes a group like {@link #send}, but with a ticket, so that no copy of the request takes
+   * effect after the call has succeeded or was rejected.
+   */
+  CompletionStage<Done> change(GroupRequest.Change change) {
+    GroupChangeCall call = new GroupChangeCall(UUID.randomUUID(), change);
+    return retry(change, remainingTime -> attempt(call, remainingTime), GroupResponse.Done.class)
+        .thenApply(done -> Done.getInstance());
+  }
+
+  /** Sends the call's current request, and after a request for a ticket also the change. */
+  private CompletionStage<GroupResponse> attempt(
+      GroupChangeCall call, Supplier<Duration> remainingTime) {
+    GroupRequest sent;
+    // Attempts overlap, and their responses arrive on any thread.
+    synchronized (call) {
+      sent = call.request();
+    }
+    return sendOnce(sent, remainingTime)
+        .thenCompose(
+            response -> {
+              synchronized (call) {
+                if (call.handleResponse(sent, response)) {
+                  return CompletableFuture.completedFuture(response);
+                }
+              }
+              if (!response.error().isRetriable()) {
+                return attempt(call, remainingTime);
+              }
+              return CompletableFuture.completedFuture(
+                  response instanceof GroupResponse.TicketExpired
+                      ? new GroupResponse.Failed(
+                          response.error(),
+                          "the coordinator did not confirm the change in time; check its effect, and send it again if necessary")
+                      : response);
+            });
   }
 
   /**
@@ -66,11 +107,16 @@ final class GroupCoordinatorClient {
    * with {@link GroupException} unless a response of the expected type arrives in time.
    */
   <T extends GroupResponse> CompletionStage<T> send(GroupRequest request, Class<T> responseType) {
+    return retry(request, remainingTime -> sendOnce(request, remainingTime), responseType);
+  }
+
+  private <T extends GroupResponse> CompletionStage<T> retry(
+      GroupRequest request,
+      Function<Supplier<Duration>, CompletionStage<GroupResponse>> attempt,
+      Class<T> responseType) {
     return RequestRetrier.mapNoResponse(
             retrier.retryUntilFinal(
-                remainingTime -> sendOnce(request, remainingTime),
-                RETRY_AFTER,
-                response -> !response.error().isRetriable()),
+                attempt, RETRY_AFTER, response -> !response.error().isRetriable()),
             noResponse ->
                 new GroupException(noResponse.error(), request.groupId(), noResponse.getMessage()))
         .thenCompose(

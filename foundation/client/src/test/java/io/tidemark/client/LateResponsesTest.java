@@ -69,6 +69,9 @@ class LateResponsesTest implements BrokerTransport {
     var retrier = new RequestRetrier(nodes, Duration.ofMinutes(1));
     var commit = new GroupCoordinatorClient(nodes, retrier).commit("billing", List.of());
     awaitRequest().complete(TOPIC);
+    awaitRequest()
+        .complete(new GroupAnswered(0, new GroupResponse.TicketIssued(ErrorCode.NONE, 0, 0)));
+    awaitRequest().complete(TOPIC);
     var firstCommit = awaitRequest();
     var secondLookup = awaitRequest();
 

@@ -1,6 +1,7 @@
 package io.tidemark.internal.wire;
 
 import akka.actor.typed.ActorRef;
+import io.tidemark.internal.protocol.MayBeNull;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.version.SinceFeatureLevel;
@@ -72,7 +73,7 @@ final class Samples {
         .orElse(1);
   }
 
-  /** Leaves the lists empty that a feature level after the first has added to a record. */
+  /** Leaves the lists and nullable fields empty that a feature level after the first has added. */
   Samples withoutLaterLists() {
     omitsLaterLists = true;
     return this;
@@ -80,8 +81,12 @@ final class Samples {
 
   private boolean isLeftEmpty(RecordComponent component) {
     return omitsLaterLists
-        && component.getType() == List.class
+        && (component.getType() == List.class || component.isAnnotationPresent(MayBeNull.class))
         && component.isAnnotationPresent(SinceFeatureLevel.class);
+  }
+
+  private static Object emptyValueOf(Class<?> type) {
+    return type == List.class ? List.of() : null;
   }
 
   private Object record(Class<?> type, int kind) {
@@ -92,7 +97,7 @@ final class Samples {
       types[i] = components[i].getType();
       values[i] =
           isLeftEmpty(components[i])
-              ? List.of()
+              ? emptyValueOf(types[i])
               : NEVER_SENT.containsKey(components[i].getName())
                   ? NEVER_SENT.get(components[i].getName())
                   : hasKinds(types[i])

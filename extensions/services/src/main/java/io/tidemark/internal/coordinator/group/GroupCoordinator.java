@@ -11,6 +11,7 @@ import io.tidemark.internal.memory.CapacityLimit;
 import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.protocol.NodeTag;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.group.GroupChangeTicket;
 import io.tidemark.internal.protocol.group.GroupRequest;
 import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.protocol.group.GroupResponse;
@@ -41,6 +42,7 @@ public final class GroupCoordinator
   private final GroupAdministration administration;
   private final GroupPrincipalLimits principalLimits;
   private final MemberRecordReader memberReader = new MemberRecordReader();
+  private final GroupChangeDeduplicator changes = new GroupChangeDeduplicator();
   private boolean isLoaded;
 
   private GroupCoordinator(
@@ -100,11 +102,21 @@ public final class GroupCoordinator
     memberReader.largeGroups().forEach(this::restore);
     memberReader.clear();
     isLoaded = true;
+    changes.activate(firstOffset, nowNanos);
     groups.resumeAfterLoad(firstOffset << VERSION_BITS, nowNanos);
   }
 
   @Override
   public void on(GroupRequest request, Consumer<GroupResponse> respond, long nowNanos) {
+    GroupChangeTicket ticket = request.ticket();
+    if (ticket == null) {
+      dispatch(request, respond, nowNanos);
+    } else {
+      changes.handle(ticket, nowNanos, respond, decided -> dispatch(request, decided, nowNanos));
+    }
+  }
+
+  private void dispatch(GroupRequest request, Consumer<GroupResponse> respond, long nowNanos) {
     GroupResponse rejection = GroupRequestRules.validateGroupId(request);
     if (rejection != null) {
       respond.accept(rejection);
@@ -113,7 +125,7 @@ public final class GroupCoordinator
     switch (request) {
       case GroupRequest.WithPrincipal authenticated ->
           principalLimits.handleRequest(
-              authenticated, respond, () -> on(authenticated.request(), respond, nowNanos));
+              authenticated, respond, () -> dispatch(authenticated.request(), respond, nowNanos));
       case GroupRequest.JoinGroup join -> classic.handleJoin(join, respond, nowNanos);
       case GroupRequest.SyncGroup sync -> classic.handleSync(sync, respond, nowNanos);
       case GroupRequest.ClassicHeartbeat heartbeat ->
@@ -126,8 +138,11 @@ public final class GroupCoordinator
           respond.accept(consumers.handleHeartbeat(heartbeat, nowNanos));
       case GroupRequest.PatternMatched matched ->
           respond.accept(consumers.handlePatternMatched(matched));
-      case GroupRequest.DescribeGroup _ ->
-          respond.accept(administration.describe(request.groupId()));
+      case GroupRequest.DescribeGroup describe ->
+          respond.accept(
+              describe.wantsTicket()
+                  ? changes.issueTicket(nowNanos)
+                  : administration.describe(request.groupId()));
       case GroupRequest.DeleteGroup _ -> respond.accept(administration.delete(request.groupId()));
       case GroupRequest.DeleteOffsets deletion ->
           respond.accept(administration.deleteOffsets(deletion));

@@ -1,5 +1,7 @@
 package io.tidemark.internal.protocol.group;
 
+import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonInclude.Include;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import io.tidemark.common.Acl;
@@ -12,7 +14,9 @@ import io.tidemark.internal.protocol.Request;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.protocol.codec.OptionalField;
 import io.tidemark.internal.protocol.replica.WriteMarkerRequest;
+import io.tidemark.internal.version.SinceFeatureLevel;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -51,6 +55,11 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
 
   String groupId();
 
+  /** Returns the ticket of an administrative change, or null if the request has none. */
+  default @Nullable GroupChangeTicket ticket() {
+    return null;
+  }
+
   /** Returns the permission that the sender of this request needs. */
   default RequiredPermission requiredPermission() {
     return RequiredPermission.group(Acl.Operation.READ, groupId());
@@ -59,6 +68,15 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   @Override
   default GroupResponse errorResponse(ErrorCode error, String reason) {
     return new GroupResponse.Failed(error, reason);
+  }
+
+  /**
+   * A request with which an operator changes a group. Its ticket keeps a late copy from undoing
+   * what has happened since. The ticket is a field, so that a node that knows no tickets still
+   * carries the change out.
+   */
+  sealed interface Change extends GroupRequest {
+    Change withTicket(GroupChangeTicket newTicket);
   }
 
   /**
@@ -104,6 +122,7 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
    * @param origin decides how the coordinator checks the sender's membership
    * @param instanceId the group.instance.id of one of Kafka's clients; empty for none
    * @param legacy whether the version of Kafka's request lacks the errors of KIP-848
+   * @param ticket null unless Tidemark's admin client sets the offsets
    */
   record CommitOffsets(
       String groupId,
@@ -114,8 +133,10 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       List<CommittedOffset> offsets,
       Origin origin,
       String instanceId,
-      boolean legacy)
-      implements GroupRequest {
+      boolean legacy,
+      @JsonInclude(Include.NON_NULL) @SinceFeatureLevel(value = 2, ignorable = true) @MayBeNull
+          @Nullable GroupChangeTicket ticket)
+      implements Change {
 
     /** Where the offsets come from. */
     public enum Origin {
@@ -148,7 +169,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
           offsets,
           Origin.NATIVE_CLIENT,
           /* instanceId= */ "",
-          /* legacy= */ false);
+          /* legacy= */ false,
+          /* ticket= */ null);
     }
 
     private CommitOffsets(
@@ -166,7 +188,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
           offsets,
           origin,
           /* instanceId= */ "",
-          /* legacy= */ false);
+          /* legacy= */ false,
+          /* ticket= */ null);
     }
 
     /**
@@ -203,7 +226,31 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
 
     public CommitOffsets withOffsets(List<CommittedOffset> newOffsets) {
       return new CommitOffsets(
-          groupId, memberId, generation, version, sequence, newOffsets, origin, instanceId, legacy);
+          groupId,
+          memberId,
+          generation,
+          version,
+          sequence,
+          newOffsets,
+          origin,
+          instanceId,
+          legacy,
+          ticket);
+    }
+
+    @Override
+    public CommitOffsets withTicket(GroupChangeTicket newTicket) {
+      return new CommitOffsets(
+          groupId,
+          memberId,
+          generation,
+          version,
+          sequence,
+          offsets,
+          origin,
+          instanceId,
+          legacy,
+          newTicket);
     }
 
     /**
@@ -222,7 +269,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
           offsets,
           origin,
           Objects.requireNonNullElse(groupInstanceId, ""),
-          legacyVersion);
+          legacyVersion,
+          ticket);
     }
   }
 
@@ -273,6 +321,11 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
    * @param principal a hash of the client's principal (see {@code Caller.principalHash})
    */
   record WithPrincipal(int principal, GroupRequest request) implements GroupRequest {
+    @Override
+    public @Nullable GroupChangeTicket ticket() {
+      return request.ticket();
+    }
+
     @Override
     public String groupId() {
       return request.groupId();
@@ -409,8 +462,23 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
     }
   }
 
-  /** Requests the group's state and members. */
-  record DescribeGroup(String groupId) implements GroupRequest {
+  /**
+   * Requests the group's state and members.
+   *
+   * @param wantsTicket whether the sender asks for a {@link GroupChangeTicket} instead. This is a
+   *     field and not a request of its own, because a node that knows no tickets still responds
+   */
+  record DescribeGroup(
+      String groupId,
+      @OptionalField
+          @JsonInclude(Include.NON_DEFAULT)
+          @SinceFeatureLevel(value = 2, ignorable = true)
+          boolean wantsTicket)
+      implements GroupRequest {
+    public DescribeGroup(String groupId) {
+      this(groupId, /* wantsTicket= */ false);
+    }
+
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.group(Operation.DESCRIBE, groupId);
@@ -418,7 +486,20 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /** Deletes a group without members, and its offsets. */
-  record DeleteGroup(String groupId) implements GroupRequest {
+  record DeleteGroup(
+      String groupId,
+      @JsonInclude(Include.NON_NULL) @SinceFeatureLevel(value = 2, ignorable = true) @MayBeNull
+          @Nullable GroupChangeTicket ticket)
+      implements Change {
+    public DeleteGroup(String groupId) {
+      this(groupId, /* ticket= */ null);
+    }
+
+    @Override
+    public DeleteGroup withTicket(GroupChangeTicket newTicket) {
+      return new DeleteGroup(groupId, newTicket);
+    }
+
     @Override
     public RequiredPermission requiredPermission() {
       return RequiredPermission.group(Operation.DELETE, groupId);
@@ -426,9 +507,23 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
   }
 
   /** Deletes offsets in topics that no member reads (KIP-496). */
-  record DeleteOffsets(String groupId, List<PartitionId> partitions) implements GroupRequest {
+  record DeleteOffsets(
+      String groupId,
+      List<PartitionId> partitions,
+      @JsonInclude(Include.NON_NULL) @SinceFeatureLevel(value = 2, ignorable = true) @MayBeNull
+          @Nullable GroupChangeTicket ticket)
+      implements Change {
     public DeleteOffsets {
       partitions = List.copyOf(partitions);
+    }
+
+    public DeleteOffsets(String groupId, List<PartitionId> partitions) {
+      this(groupId, partitions, /* ticket= */ null);
+    }
+
+    @Override
+    public DeleteOffsets withTicket(GroupChangeTicket newTicket) {
+      return new DeleteOffsets(groupId, partitions, newTicket);
     }
 
     @Override

@@ -7,6 +7,7 @@ import io.tidemark.common.GroupState;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.Response;
 import io.tidemark.internal.protocol.replica.DescribeProducersResponse;
+import io.tidemark.internal.version.SinceFeatureLevel;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
   @JsonSubTypes.Type(value = GroupResponse.Assigned.class, name = "assigned"),
   @JsonSubTypes.Type(value = GroupResponse.GroupsListed.class, name = "groups-listed"),
   @JsonSubTypes.Type(value = GroupResponse.Done.class, name = "done"),
+  @JsonSubTypes.Type(value = GroupResponse.TicketIssued.class, name = "ticket-issued"),
+  @JsonSubTypes.Type(value = GroupResponse.TicketExpired.class, name = "ticket-expired"),
   @JsonSubTypes.Type(value = GroupResponse.ProducersDescribed.class, name = "producers-described"),
   @JsonSubTypes.Type(value = GroupResponse.Joined.class, name = "joined"),
   @JsonSubTypes.Type(value = GroupResponse.Synced.class, name = "synced"),
@@ -66,6 +69,20 @@ public sealed interface GroupResponse extends Response {
   record AssignedPartition(PartitionId partition, String topic, long offset, int leaderEpoch) {}
 
   record Done(ErrorCode error) implements GroupResponse {}
+
+  /** The coordinator's part of a {@link GroupChangeTicket}. */
+  @SinceFeatureLevel(2)
+  record TicketIssued(ErrorCode error, long coordinatorOffset, long issuedAtNanos)
+      implements GroupResponse {}
+
+  /**
+   * Guarantees that no copy with the request's ticket is carried out from now on. An earlier copy
+   * may have been.
+   *
+   * @param error always REQUEST_TIMED_OUT
+   */
+  @SinceFeatureLevel(2)
+  record TicketExpired(ErrorCode error) implements GroupResponse {}
 
   record ProducersDescribed(
       ErrorCode error, List<DescribeProducersResponse.ActiveProducer> producers)
