@@ -9,6 +9,7 @@ import io.tidemark.internal.channel.socket.FrameFormat;
 import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.channel.socket.ProtocolVersions;
 import io.tidemark.internal.channel.socket.SelectorLoop;
+import io.tidemark.internal.channel.socket.SendLimits;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
 import io.tidemark.internal.version.RequiredFeatureLevel;
@@ -209,10 +210,17 @@ public final class BrokerConnection {
   }
 
   /**
-   * Sends the request, or fails it locally if the broker's release is too old to know it. That
-   * broker would close the connection, which would also fail all other requests.
+   * Sends the request, or fails it locally if the write queue has no room for it, or the broker's
+   * release is too old to know it. Either would close the connection, which would also fail all
+   * other requests.
    */
   private void transmit(FramedConnection connection, OutgoingRequest outgoing) {
+    if (!SendLimits.hasRoomFor(outgoing.frame().sizeInBytes(), connection.unsentBytes())) {
+      failRequest(
+          outgoing.correlationId(),
+          new IOException("the broker has not read this client's earlier requests yet"));
+      return;
+    }
     int version = connection.protocolVersion();
     int requiredLevel =
         version == ProtocolVersions.CURRENT.highest()

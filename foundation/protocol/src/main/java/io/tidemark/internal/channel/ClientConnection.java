@@ -2,10 +2,13 @@ package io.tidemark.internal.channel;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.socket.FrameFormat;
 import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.channel.socket.SendLimits;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
+import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.PrincipalQuota;
@@ -94,13 +97,34 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
           request,
           response ->
               sendResponse(
-                  requestBytes,
-                  FrameFormat.encodeForClientPort(
-                      correlationId, new ReplicaMessage.Reply(requestId, response))));
+                  requestBytes, encodeIfRoom(correlationId, requestId, request, response)));
     }
     // Count the memory only after decoding, because an invalid request gets no response that would
     // release it.
     memory.addRequestBytes(principal(), requestBytes + REQUEST_OVERHEAD_BYTES);
+  }
+
+  /**
+   * Encodes a replica's response, or a retriable error if too many responses wait for the client to
+   * read them. A consumer of many partitions can ask for more than fits, and closing its connection
+   * would make it start all of its fetches again.
+   */
+  private FrameFormat.Frame encodeIfRoom(
+      int correlationId, long requestId, ReplicaRequest<?> request, ReplicaResponse response) {
+    FrameFormat.Frame frame =
+        FrameFormat.encodeForClientPort(
+            correlationId, new ReplicaMessage.Reply(requestId, response));
+    int bytes = frame.sizeInBytes();
+    if (SendLimits.isSmall(bytes)
+        || (SendLimits.hasRoomFor(bytes, connection.unsentBytes())
+            && memory.hasRoomForResponse(bytes, connection.unsentBytes()))) {
+      return frame;
+    }
+    ReplicaResponse rejection =
+        request.errorResponse(
+            ErrorCode.REQUEST_TIMED_OUT, "the client has not read its earlier responses yet");
+    return FrameFormat.encodeForClientPort(
+        correlationId, new ReplicaMessage.Reply(requestId, rejection));
   }
 
   /** Sends a response, counts it against the quota, and releases the memory of its request. */

@@ -2,15 +2,19 @@ package io.tidemark.internal.channel;
 
 import akka.actor.Address;
 import akka.actor.typed.ActorRef;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.artery.ArteryBlackholes;
 import io.tidemark.internal.channel.socket.ActorRefTable;
 import io.tidemark.internal.channel.socket.FrameFormat;
 import io.tidemark.internal.channel.socket.FramedConnection;
+import io.tidemark.internal.channel.socket.SendLimits;
 import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
+import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
 import io.tidemark.internal.wire.ReplicaMessage.Data;
+import io.tidemark.internal.wire.ReplicaMessage.Reply;
 import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.util.Objects;
@@ -93,6 +97,21 @@ final class NodeConnection implements FramedConnection.Handler {
     }
     if (frame.sizeInBytes() - FrameFormat.LENGTH_BYTES > maxFrameBytes) {
       return false;
+    }
+    if (!SendLimits.hasRoomFor(frame.sizeInBytes(), connection.unsentBytes())) {
+      if (message instanceof Ask ask) {
+        var rejection =
+            ask.request()
+                .errorResponse(
+                    ErrorCode.REQUEST_TIMED_OUT, "the node has not read earlier requests yet");
+        ask.replyTo().tell(new Reply(ask.requestId(), rejection));
+        return true;
+      }
+      if (message instanceof Reply(long requestId, FetchResponse _)) {
+        return send(
+            recipient,
+            new Reply(requestId, FetchResponse.failed(ErrorCode.REQUEST_TIMED_OUT, -1, -1)));
+      }
     }
     connection.send(frame);
     if (refs.isFull()) {

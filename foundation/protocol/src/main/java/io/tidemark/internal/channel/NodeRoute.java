@@ -4,7 +4,7 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import akka.actor.typed.ActorRef;
-import io.tidemark.internal.channel.socket.SocketWriteQueue;
+import io.tidemark.internal.channel.socket.SendLimits;
 import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
@@ -124,7 +124,7 @@ final class NodeRoute {
     long now = network.now();
     QueuedRequest request = new QueuedRequest(message, now);
     if (!trySend(message, connection, now)
-        && queuedBytes + request.bytes() <= SocketWriteQueue.MAX_BYTES) {
+        && queuedBytes + request.bytes() <= SendLimits.MAX_BYTES) {
       queued.add(request);
       queuedBytes += request.bytes();
       ensureTickScheduled();

@@ -33,6 +33,8 @@ public final class ClientMemoryLimiter {
     void evict();
   }
 
+  private static final int NEGLIGIBLE_BYTES = 64 << 10;
+
   private final MemoryAccount memory;
   private final long minLimitBytes;
   private final Map<String, Long> requestBytesByPrincipal = new ConcurrentHashMap<>();
@@ -87,6 +89,17 @@ public final class ClientMemoryLimiter {
    */
   public long availableResponseBytes() {
     return limit() / 2 - memory.bytes();
+  }
+
+  /**
+   * Returns whether a connection may queue a large response. Unread responses get half of the
+   * limit, which leaves room before a connection has to be closed. A connection with hardly any
+   * unread responses always may, so that stalled clients cannot starve it.
+   *
+   * @param unsentBytes the size of that connection's unread responses
+   */
+  public synchronized boolean hasRoomForResponse(int responseBytes, long unsentBytes) {
+    return unsentBytes <= NEGLIGIBLE_BYTES || bufferedBytes + responseBytes <= limit() / 2;
   }
 
   /**

@@ -40,6 +40,17 @@ class ClientMemoryLimiterTest {
   }
 
   @Test
+  void unread_responses_stop_only_the_connections_that_have_some_from_queueing_more() {
+    ClientMemoryLimiter memory =
+        new ClientMemoryLimiter(new MemoryBudget(0).open(MemoryCategory.REQUESTS, "port"), 8 << 20);
+
+    memory.handleBuffersChanged(new Held("slow", new AtomicLong(4 << 20)));
+
+    assertFalse(memory.hasRoomForResponse(1 << 20, /* unsentBytes= */ 4 << 20));
+    assertTrue(memory.hasRoomForResponse(1 << 20, /* unsentBytes= */ 0));
+  }
+
+  @Test
   void a_principal_with_too_many_pending_request_bytes_is_blocked_but_other_principals_are_not() {
     ClientMemoryLimiter memory =
         new ClientMemoryLimiter(new MemoryBudget(0).open(MemoryCategory.REQUESTS, "port"), 200);

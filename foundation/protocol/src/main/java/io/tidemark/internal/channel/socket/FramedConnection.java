@@ -246,15 +246,16 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   }
 
   /**
-   * Sends a frame without blocking. The frame is lost if the connection closes first, or if the
-   * write queue is full because the peer does not read.
+   * Sends a frame without blocking. The frame is lost only if the connection closes, which it also
+   * does when the write queue is full. A caller with a large frame therefore checks {@link
+   * SendLimits#hasRoomFor} first.
    */
   public void send(Frame frame) {
     if (closed.isDone()) {
       return;
     }
     if (!writeQueue.add(frame)) {
-      faultReporter.accept("the other side does not read its data, so messages to it are dropped");
+      fail("the other side does not read its data");
       return;
     }
     if (servingLoop != null && writeQueue.bufferedBytes() < MAX_DEFERRED_BYTES) {
@@ -452,6 +453,11 @@ public final class FramedConnection implements SelectorLoop.Selectable {
    */
   public boolean wasRefused() {
     return connectionRefused;
+  }
+
+  /** Returns the memory that unsent frames occupy, or 0 after closing. */
+  public long unsentBytes() {
+    return closed.isDone() ? 0 : writeQueue.bufferedBytes();
   }
 
   /** Returns the memory that partly received and unsent frames occupy, or 0 after closing. */

@@ -14,7 +14,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Queues the outgoing frames of one non-blocking socket, up to a memory limit.
+ * Queues the outgoing frames of one non-blocking socket, up to {@link SendLimits#MAX_BYTES}.
  *
  * <p>To avoid waking another thread, the sending thread writes to the socket itself if no other
  * thread is writing. When the socket is full, or the sending thread has written 1 MiB, the selector
@@ -22,13 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: only one thread writes at a time, namely the one that holds {@code writeLock}.
  */
-public final class SocketWriteQueue {
-  /**
-   * The maximum size of the queued frames. Further frames are dropped, so that a peer that does not
-   * read cannot fill the memory.
-   */
-  public static final long MAX_BYTES = 64L << 20;
-
+final class SocketWriteQueue {
   /** The minimum memory that is charged for a queued frame, to account for its objects. */
   private static final int MIN_FRAME_BYTES = 256;
 
@@ -92,7 +86,7 @@ public final class SocketWriteQueue {
    * each exceed the limit by one frame.
    */
   boolean add(Frame frame) {
-    if (queuedBytes.get() + frame.sizeInBytes() > MAX_BYTES) {
+    if (queuedBytes.get() + frame.sizeInBytes() > SendLimits.MAX_BYTES) {
       return false;
     }
     addIgnoringLimit(frame);

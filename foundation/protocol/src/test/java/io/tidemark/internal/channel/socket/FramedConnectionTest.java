@@ -6,11 +6,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.tidemark.internal.dispatch.Trampoline;
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
 import org.junit.jupiter.api.Test;
 
 class FramedConnectionTest {
+  @Test
+  void a_full_write_queue_closes_the_connection_instead_of_dropping_a_frame() throws IOException {
+    try (var loop = new SelectorLoop(Thread::new, "test-loop", /* runsActors= */ false);
+        var server = ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", 0));
+        var _ = SocketChannel.open(server.getLocalAddress())) {
+      FramedConnection.UnframedHandler ignore = bytes -> {};
+      var connection = new FramedConnection(server.accept(), /* tls= */ null, fault -> {});
+      connection.registerWith(loop);
+      connection.startHandshake(ignore, /* target= */ null);
+      connection.open(loop, ignore, /* maxFrameBytes= */ 1);
+      ByteBuffer mebibyte = ByteBuffer.allocate(1 << 20);
+
+      for (int i = 0; i < 2 * (SendLimits.MAX_BYTES >> 20); i++) {
+        connection.send(new FrameFormat.Frame(FrameFormat.EMPTY_BUFFER, mebibyte.duplicate()));
+      }
+
+      assertThat(connection.closed()).isCompletedWithValue("the other side does not read its data");
+    }
+  }
+
   @Test
   void frames_wait_for_the_end_of_the_trampoline_but_are_written_before_the_connection_closes()
       throws IOException {

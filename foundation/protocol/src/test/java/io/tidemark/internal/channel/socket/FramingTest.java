@@ -150,7 +150,7 @@ class FramingTest {
       taken++;
     }
 
-    assertEquals(SocketWriteQueue.MAX_BYTES >> 20, taken);
+    assertEquals(SendLimits.MAX_BYTES >> 20, taken);
 
     boolean hasTurn = !queue.flush();
     while (hasTurn) {
@@ -205,10 +205,10 @@ class FramingTest {
         new FrameFormat.Frame(
             FrameFormat.EMPTY_BUFFER,
             FrameFormat.EMPTY_BUFFER,
-            List.of(new FileRegion(null, 0, (int) SocketWriteQueue.MAX_BYTES / 2)));
+            List.of(new FileRegion(null, 0, SendLimits.MAX_BYTES / 2)));
 
     assertEquals(
         List.of(true, true, false), List.of(queue.add(half), queue.add(half), queue.add(half)));
-    assertEquals(SocketWriteQueue.MAX_BYTES, queue.bufferedBytes());
+    assertEquals(SendLimits.MAX_BYTES, queue.bufferedBytes());
   }
 }
