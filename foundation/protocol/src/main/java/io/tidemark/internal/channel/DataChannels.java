@@ -30,6 +30,7 @@ import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ActorSystemIdentity;
+import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
 import io.tidemark.internal.wire.ReplicaMessage.Data;
@@ -101,6 +102,8 @@ public final class DataChannels implements Extension {
   /** The idle followers that may receive a reply, whose fetches wait at the leader for minutes. */
   private final ReplyFilter parkedFollowers =
       new ReplyFilter(Duration.ofMillis(FetchRequest.PARKED_WAIT_MS).plusMinutes(1));
+
+  private final ArteryBacklog arteryBacklog = new ArteryBacklog();
 
   private volatile Consumer<Ask> localReplicas = request -> {};
   private volatile boolean hasReceivedRecords;
@@ -177,8 +180,13 @@ public final class DataChannels implements Extension {
               handleConnectionOpened(connection, ActorRefTable.parseAddress(peerAddress), loop));
       port = listener.localPort();
     }
+    Consumer<Ask> overArtery =
+        request -> {
+          arteryBacklog.recordContact(request.replyTo().path().address());
+          requestHandler.accept(request);
+        };
     system.systemActorOf(
-        ActorFailurePolicy.RESTART.supervise(ReplicaRequestReceiver.create(requestHandler, port)),
+        ActorFailurePolicy.RESTART.supervise(ReplicaRequestReceiver.create(overArtery, port)),
         ReplicaRequestReceiver.NAME,
         DISPATCHER);
   }
@@ -270,9 +278,15 @@ public final class DataChannels implements Extension {
         connection != null
             && message instanceof ReplicaMessage.Reply reply
             && connection.send(recipient, reply);
-    if (!isSent) {
+    if (!isSent && hasRoomInArtery(recipient.path().address(), message)) {
       recipient.tell(message);
     }
+  }
+
+  private boolean hasRoomInArtery(Address node, Object message) {
+    return node.hasLocalScope()
+        || !(message instanceof Data data)
+        || arteryBacklog.tryAdd(node, DataMessageCodec.tailOf(data).remaining());
   }
 
   /** Performs the lookups, connection attempts and timers for the route to one node. */
