@@ -2,6 +2,7 @@ package io.tidemark.failover.internal.lease;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.failover.internal.lease.ClusterMembershipView.MembershipPhase;
 import io.tidemark.failover.internal.lease.ClusterMembershipView.Observation;
@@ -105,6 +106,12 @@ public final class FailoverCore {
 
   /** When this node last requested a revocation, or -1 if it never has. */
   private long lastRevokeRequestNanos = -1;
+
+  /**
+   * Until this time, the other members may still be reconnecting after an outage that has affected
+   * this node too. TCP's retransmissions can delay that for much longer than the outage's end.
+   */
+  private long reconnectingUntilNanos;
 
   /** This node's incarnation ID, or null until the quorum has accepted its registration. */
   private @Nullable UUID ownIncarnation;
@@ -373,7 +380,11 @@ public final class FailoverCore {
         cluster.uidsWhere(it -> hasLease && brokerMatches(it, RegisteredBroker::hasSessionExpired)),
         nowNanos);
     unreachableTimer.update(cluster.uidsWhere(it -> hasLease && !it.reachable()), nowNanos);
-    Set<Observation> observed = hasLease ? cluster.unreachable() : Set.of();
+    boolean reachesNobody = PartialPartitionResolver.reachesNobody(node.uid(), cluster, brokers);
+    if (reachesNobody || (!hasLease && !cluster.uidsWhere(it -> !it.reachable()).isEmpty())) {
+      reconnectingUntilNanos = nowNanos + unreachableTimeoutNanos;
+    }
+    Set<Observation> observed = hasLease && !reachesNobody ? cluster.unreachable() : Set.of();
     unreachableFromHereTimer.update(
         cluster.uidsWhere(it -> observed.contains(new Observation(node.uid(), it.uid()))),
         nowNanos);
@@ -462,7 +473,35 @@ public final class FailoverCore {
         effects.add(Report.warning(message.formatted(self.id(), broker.id(), seconds, loser.id())));
       }
       requestRevocation(loser, loser.equals(self) ? broker : self, nowNanos, effects);
+    } else if (hasRemotingFailed(member, broker, cluster, nowNanos)) {
+      if (reportedBrokenLinks.add(member.uid())) {
+        String message =
+            "Node %s reaches the controller, but several nodes cannot reach it through Akka's"
+                + " remoting, so it will be downed. Check the network to %s";
+        effects.add(Report.warning(message.formatted(broker.id(), member.address())));
+      }
+      requestRevocation(broker, self, nowNanos, effects);
     }
+  }
+
+  /**
+   * Returns whether Akka's remoting has failed for this member alone. Its heartbeats and lease
+   * renewals take another connection, so its session does not expire, although its entities are
+   * unreachable. Unlike with a single broken link, it is clear at once which node has to go.
+   */
+  private boolean hasRemotingFailed(
+      OtherMember member, RegisteredBroker broker, ClusterMembershipView cluster, long nowNanos) {
+    // Akka has already waited for some seconds. Together with this time, that exceeds the session
+    // timeout, so a paused member keeps the time that the application has allowed it.
+    long timeoutNanos =
+        Math.max(node.sessionTimeoutNanos() / 2, node.sessionTimeoutNanos() - SECONDS.toNanos(1));
+    return broker.started()
+        && nowNanos >= reconnectingUntilNanos
+        && unreachableFromHereTimer.hasLasted(member, timeoutNanos)
+        && PartialPartitionResolver.isUnreachableForSeveral(member, cluster, brokers)
+        && PartialPartitionResolver.chooseNodeToDown(
+                registeredBroker(node.uid()), broker, member, cluster, brokers)
+            .equals(broker);
   }
 
   /**

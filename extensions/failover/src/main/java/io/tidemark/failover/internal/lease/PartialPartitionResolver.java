@@ -15,7 +15,39 @@ import java.util.Set;
  * although removing one is enough.
  */
 final class PartialPartitionResolver {
+  /** A member of a large cluster watches only some others, but by default at least this many. */
+  private static final int MIN_WATCHED_MEMBERS = 5;
+
   private PartialPartitionResolver() {}
+
+  /**
+   * Returns whether this node reaches none of several members that are in service. It cannot tell
+   * then whether only its own remoting has failed, which the others resolve, or that of all nodes,
+   * which removing a node does not resolve.
+   */
+  static boolean reachesNobody(
+      long selfUid, ClusterMembershipView cluster, Map<Long, RegisteredBroker> brokers) {
+    Set<Long> peers = cluster.uidsWhere(it -> isInService(it.uid(), brokers));
+    long unreachable =
+        peers.stream()
+            .filter(it -> cluster.unreachable().contains(new Observation(selfUid, it)))
+            .count();
+    return unreachable > 1 && unreachable >= Math.min(peers.size(), MIN_WATCHED_MEMBERS);
+  }
+
+  /** Returns whether several members that are in service cannot reach this member. */
+  static boolean isUnreachableForSeveral(
+      OtherMember member, ClusterMembershipView cluster, Map<Long, RegisteredBroker> brokers) {
+    return cluster.unreachable().stream()
+            .filter(it -> it.subject() == member.uid() && isInService(it.observer(), brokers))
+            .count()
+        > 1;
+  }
+
+  private static boolean isInService(long uid, Map<Long, RegisteredBroker> brokers) {
+    RegisteredBroker broker = brokers.get(uid);
+    return broker != null && broker.mayHoldLease();
+  }
 
   /**
    * Returns the node with more broken links, because removing it resolves all of them. In a tie,
@@ -54,7 +86,7 @@ final class PartialPartitionResolver {
         peers.add(observation.observer() == uid ? observation.subject() : observation.observer());
       }
     }
-    peers.removeIf(it -> !brokers.containsKey(it) || !brokers.get(it).mayHoldLease());
+    peers.removeIf(it -> !isInService(it, brokers));
     return peers.size();
   }
 }

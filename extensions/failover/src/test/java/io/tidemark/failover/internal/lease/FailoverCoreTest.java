@@ -393,6 +393,33 @@ class FailoverCoreTest {
   }
 
   @Test
+  void a_member_that_no_other_member_reaches_through_akka_loses_its_lease_within_a_second() {
+    startThree();
+    advanceThrough(100 * MS, STABLE_AFTER, OTHER, member(3));
+    observed.addAll(List.of(new Observation(1, 3), new Observation(2, 3)));
+
+    advanceThrough(STABLE_AFTER, STABLE_AFTER + 900 * MS, OTHER, UNREACHABLE);
+    assertEquals(List.of(), revocations());
+    advanceTo(STABLE_AFTER + 1_000 * MS, OTHER, UNREACHABLE);
+
+    assertEquals(List.of("1 takes over from 3"), revocations());
+    assertFalse(isDowned(UNREACHABLE), "its lease is still valid");
+  }
+
+  @Test
+  void an_outage_of_akkas_remoting_on_all_nodes_revokes_no_lease_even_if_one_reconnects_late() {
+    startThree();
+    observed.addAll(List.of(new Observation(1, 2), new Observation(1, 3)));
+    advanceThrough(100 * MS, 3 * STABLE_AFTER, unreachableMember(2), UNREACHABLE);
+
+    observed.remove(new Observation(1, 2));
+    observed.add(new Observation(2, 3));
+    advanceThrough(3 * STABLE_AFTER, 3 * STABLE_AFTER + 17_000 * MS, OTHER, UNREACHABLE);
+
+    assertEquals(List.of(), revocations());
+  }
+
+  @Test
   void a_node_takes_no_action_on_a_broken_link_between_two_other_members() {
     startThree();
     observed.add(new Observation(2, 3));
