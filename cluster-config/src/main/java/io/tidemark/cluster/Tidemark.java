@@ -163,7 +163,7 @@ public final class Tidemark implements Extension {
    * for readiness checks.
    */
   public boolean isReady() {
-    return node.isReady();
+    return node.status().isReady();
   }
 
   /**
@@ -191,7 +191,7 @@ public final class Tidemark implements Extension {
    * never blocks.
    */
   public boolean isController() {
-    return node.isController();
+    return node.status().isController();
   }
 
   /** Returns the entity failovers that this node has observed. */

@@ -73,7 +73,7 @@ final class CoreNode {
   private Object run(List<String> command) {
     return switch (command.get(0)) {
       case "readiness" -> node.readiness().reasonNotReady().orElse("ready");
-      case "dead-members" -> node.deadMembers();
+      case "dead-members" -> node.status().deadMembers();
       case "members" -> Cluster.get(node.system()).state().members().size();
       case "create" -> create(Integer.parseInt(command.get(1)));
       case "shard" -> startEntity();

@@ -151,8 +151,8 @@ class SickNodeTest {
       assertEquals(uids, uidsOf(kit));
 
       List<ActorSystem<Void>> nodes = nodesOf(kit);
-      await(() -> nodes.stream().anyMatch(it -> Node.of(it).isController()));
-      int third = nodes.stream().map(it -> Node.of(it).isController()).toList().indexOf(true) + 1;
+      await(() -> nodes.stream().anyMatch(it -> Node.of(it).status().isController()));
+      int third = nodes.stream().map(it -> Node.of(it).status().isController()).toList().indexOf(true) + 1;
       kit.disconnect(third % 3 + 1, (third + 1) % 3 + 1);
       await(() -> !failoversOf(kit.node(third)).isEmpty());
       int ended = failoversOf(kit.node(third)).get(0).brokerId();

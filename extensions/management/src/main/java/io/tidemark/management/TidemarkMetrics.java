@@ -132,12 +132,12 @@ public final class TidemarkMetrics implements MeterBinder {
         registry,
         "ready",
         "1 when the controller has accepted this node",
-        self -> self.isReady() ? 1 : 0);
+        self -> self.status().isReady() ? 1 : 0);
     registerGauge(
         registry,
         "controller.active",
         "1 on the active controller",
-        self -> self.isController() ? 1 : 0);
+        self -> self.status().isController() ? 1 : 0);
     registerGauge(
         registry,
         "backup.age.seconds",
@@ -150,18 +150,18 @@ public final class TidemarkMetrics implements MeterBinder {
         registry,
         "voter.awaiting.promotion",
         "1 while this node is meant to vote, but cannot",
-        self -> self.isPendingVoter() ? 1 : 0);
+        self -> self.status().isPendingVoter() ? 1 : 0);
     registerGauge(
         registry,
         "voters.available",
         "Voters that run with the directory that has their vote",
-        self -> self.isController() ? self.countAvailableVoters() : 0);
+        self -> self.status().isController() ? self.status().countAvailableVoters() : 0);
     registerGauge(
         registry,
         "partitions.reassigning",
         "Partitions whose replicas move",
         self ->
-            self.isController()
+            self.status().isController()
                 ? ClusterHealth.countReassigningPartitions(self.broker().image())
                 : 0);
     registerGauge(
@@ -214,7 +214,7 @@ public final class TidemarkMetrics implements MeterBinder {
                     self.broker().image(),
                     leader ->
                         leader == PartitionState.NO_LEADER
-                            ? self.isController()
+                            ? self.status().isController()
                             : leader == self.brokerId())));
   }
 
@@ -232,7 +232,9 @@ public final class TidemarkMetrics implements MeterBinder {
         name,
         description,
         self ->
-            self.isController() ? value.applyAsLong(ClusterHealth.of(self.broker().image())) : 0);
+            self.status().isController()
+                ? value.applyAsLong(ClusterHealth.of(self.broker().image()))
+                : 0);
   }
 
   private void registerGauge(

@@ -130,7 +130,7 @@ class FullDiskClusterTest {
                   .client()
                   .createTopic("t".repeat(200) + topics.incrementAndGet(), 1, 1, Map.of());
               return LocalCluster.IDS.stream()
-                  .noneMatch(id -> Node.of(cluster.node(id)).isController());
+                  .noneMatch(id -> Node.of(cluster.node(id)).status().isController());
             });
     Files.delete(disk.resolve("ballast"));
 

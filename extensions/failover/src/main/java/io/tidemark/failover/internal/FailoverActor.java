@@ -273,13 +273,13 @@ final class FailoverActor extends AbstractActorWithTimers {
    * started.
    */
   private List<String> voterAddresses() {
-    return node == null ? List.of() : node.voterAddresses();
+    return node == null ? List.of() : node.status().voterAddresses();
   }
 
   /** Returns the broker ID of the active controller, or -1 if it is unknown. */
   private int controllerId() {
     return startedNode().broker().image().brokers().values().stream()
-        .filter(broker -> startedNode().isController(broker.address()))
+        .filter(broker -> startedNode().status().isController(broker.address()))
         .mapToInt(RegisteredBroker::id)
         .findAny()
         .orElse(-1);

@@ -43,7 +43,7 @@ public record ShardedTopic(ActorSystem<?> system, String name, int declaredParti
    * @throws IllegalStateException if this member cannot know whether partitions have been added
    */
   public int requireCurrentPartitions() {
-    if (!hasNode() || !Node.of(system).isRegistered()) {
+    if (!hasNode() || !Node.of(system).status().isRegistered()) {
       throw new IllegalStateException(
           ("This member cannot tell a key's partition, because it does not know how many partitions"
                   + " the topic '%s' has now. %s")
@@ -76,7 +76,7 @@ public record ShardedTopic(ActorSystem<?> system, String name, int declaredParti
 
   /** Returns whether this member's node is in contact with the controller. */
   boolean isMetadataCurrent() {
-    return hasNode() && Node.of(system).isReady();
+    return hasNode() && Node.of(system).status().isReady();
   }
 
   Collection<RegisteredBroker> brokers() {

@@ -209,7 +209,7 @@ public class SelfHealingTest {
     cluster.start(3);
     ActorSystem<Void> outdated = cluster.start(2);
     cluster.awaitAssert(() -> assertNotSame(outdated, cluster.node(2)));
-    assertFalse(Node.of(cluster.node(3)).isReady());
+    assertFalse(Node.of(cluster.node(3)).status().isReady());
     cluster.start(1);
     awaitReady(1, 2, 3);
 

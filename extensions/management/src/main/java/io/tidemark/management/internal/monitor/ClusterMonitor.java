@@ -187,7 +187,7 @@ public final class ClusterMonitor implements Extension {
     nextMetadataOffset = change.after().nextOffset();
     for (ClusterHistory.Change event : ClusterHistory.changesIn(change)) {
       history.add(event, System.currentTimeMillis());
-      if (node.isController()) {
+      if (node.status().isController()) {
         changeCounts.merge(event.kind(), 1L, Long::sum);
       }
     }

@@ -177,9 +177,9 @@ public final class FaultInjectionAgent {
   private static boolean isNodeReady() {
     return FaultHooks.node() instanceof Node node
         && !node.system().whenTerminated().isCompleted()
-        && node.isReady()
-        && !node.isPendingVoter()
-        && node.runsAllReplicas();
+        && node.status().isReady()
+        && !node.status().isPendingVoter()
+        && node.status().runsAllReplicas();
   }
 
   private static Map<String, Long> readFaults(String faultFile) {
