@@ -1,7 +1,5 @@
 package io.tidemark.multijvm;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Adapter;
@@ -13,7 +11,6 @@ import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.PartitionDescription;
-import io.tidemark.internal.channel.DataChannels;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -35,18 +32,11 @@ import scala.concurrent.duration.FiniteDuration;
  * before it; the conductor alone acts.
  *
  * <p>A cut drops every message between two nodes while their processes go on, as a network does
- * that loses packets. Their liveness connections need not be cut: nothing is ever sent on them, and
- * a lost packet closes none.
- *
- * <p>Invariant: a spec passes only if its records travelled over the data connections, as in
- * production, or over Artery alone if {@link #ARTERY_ONLY} is set. {@link #close} checks this.
+ * that loses packets. Tidemark's connections stay open, because a lost packet closes none.
  */
 final class ConductedCluster implements AutoCloseable {
   static final String BROKERS = "tidemark.test.brokers";
   static final String DIRECTORY = "tidemark.test.directory";
-
-  /** The system property that runs a spec without data connections if it is true. */
-  static final String ARTERY_ONLY = "tidemark.test.artery-only";
 
   static final List<Integer> IDS = List.of(1, 2, 3);
   static final int JVMS = 1 + 3;
@@ -82,9 +72,6 @@ final class ConductedCluster implements AutoCloseable {
                       System.getProperty(DIRECTORY),
                       "tidemark.broker.id",
                       Integer.getInteger("multinode.index")))
-              .withFallback(
-                  ConfigFactory.parseString(
-                      Boolean.getBoolean(ARTERY_ONLY) ? "tidemark.data-connections = off" : ""))
               .withFallback(ConfigFactory.parseMap(settings))
               .withFallback(ConfigFactory.parseResources("tidemark-logging.conf"))
               .withFallback(ConfigFactory.parseResources("tidemark-node.conf")));
@@ -214,8 +201,8 @@ final class ConductedCluster implements AutoCloseable {
 
   /**
    * Nothing that the one sends reaches the other. Both of them drop it, so that it does not matter
-   * what was on its way. Only the data connections still carry messages in the other direction,
-   * because Artery's test mode always blocks both.
+   * what was on its way. Only Tidemark's own connections still carry messages in the other
+   * direction, because Artery's test mode always blocks both.
    */
   void blockOneWay(int from, int to) throws Exception {
     confirm(jvm.testConductor().blackhole(role(from), role(to), Directions.SEND));
@@ -292,22 +279,7 @@ final class ConductedCluster implements AutoCloseable {
 
   @Override
   public void close() {
-    try {
-      assertRecordsTookTheExpectedPath();
-    } finally {
-      startedAgain.forEach(Process::destroyForcibly);
-      jvm.multiNodeSpecAfterAll();
-    }
-  }
-
-  /**
-   * Checks this JVM's data connections. In every spec, each node receives records as a leader or a
-   * follower, and the conductor receives them when it reads the topic.
-   */
-  private void assertRecordsTookTheExpectedPath() {
-    assertEquals(
-        !Boolean.getBoolean(ARTERY_ONLY),
-        DataChannels.get(system).hasReceivedRecords(),
-        "whether this JVM has received records over a data connection");
+    startedAgain.forEach(Process::destroyForcibly);
+    jvm.multiNodeSpecAfterAll();
   }
 }

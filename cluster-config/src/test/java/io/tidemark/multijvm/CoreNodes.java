@@ -75,7 +75,7 @@ final class CoreNodes implements AutoCloseable {
         # The class path of the tests has an older release of Akka's multi-node test kit.
         akka.fail-mixed-versions = off
         tidemark.broker.id = %s
-        tidemark.ports { client = 0, data = 0, liveness = 0 }
+        tidemark.ports { client = 0, data = 0 }
         tidemark.storage.directory = "%s"
         tidemark.controller.voters = [%s]
         """

@@ -60,7 +60,7 @@ class FailingActorsTest {
     return List.of(
         "tidemark-coordinators",
         "tidemark-standby-.*",
-        "tidemark-replicas",
+        "tidemark-port",
         "tidemark-join",
         "tidemark-artery-monitor",
         "tidemark-stand-in-coordinators",

@@ -4,8 +4,7 @@ import akka.actor.AddressFromURIString;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValue;
 import com.typesafe.config.ConfigValueType;
-import io.tidemark.internal.channel.ArterySettings;
-import io.tidemark.internal.memory.DirectMemory;
+import io.tidemark.internal.settings.SettingNameValidator;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -27,11 +26,6 @@ public final class HostSettingsCheck {
   private static final String ROLES_PATH = "akka.cluster.roles";
   private static final String JOIN_GUARD_PATH =
       "akka.actor.deployment.\"/cluster/core/daemon\".mailbox";
-  private static final String MAX_RESTARTS_PATH =
-      "akka.remote.artery.advanced.outbound-max-restarts";
-
-  /** The direct memory for Akka's socket buffers and the JDK's copies of heap buffers. */
-  private static final long OTHER_DIRECT_BYTES = 3 << 20;
 
   /**
    * Matches the releases of the actor library with which either edition of Tidemark is tested. One
@@ -42,7 +36,7 @@ public final class HostSettingsCheck {
   private HostSettingsCheck() {}
 
   /**
-   * Checks that a node can run with the application's Akka settings and the JVM's direct memory.
+   * Checks that a node can run with the application's Akka settings.
    *
    * @throws IllegalArgumentException if it cannot. The message says which setting to add or change
    */
@@ -67,9 +61,7 @@ public final class HostSettingsCheck {
           "this member's role promises fast failover, and its entities could otherwise run twice");
     }
     checkRecordBinding(config);
-    ArterySettings.checkHeaderCompression(config);
     AutoStartPolicy.readMode(config);
-    checkDirectMemory(config, DirectMemory.LIMIT);
   }
 
   /**
@@ -126,33 +118,10 @@ public final class HostSettingsCheck {
   }
 
   /**
-   * Checks that the JVM's direct memory suffices for the connections between voters. Each of
-   * Artery's streams to a peer may hold a direct buffer of a whole frame.
+   * Describes the application's choices that a node accepts, but that are risky or have no effect.
    */
-  static void checkDirectMemory(Config config, long limitBytes) {
-    Config artery = config.getConfig("akka.remote.artery.advanced");
-    long bytesPerPeer = 2 * artery.getBytes("maximum-frame-size");
-    if (ArterySettings.hasLargeStream(config)) {
-      bytesPerPeer += artery.getBytes("maximum-large-frame-size");
-    }
-    int voterCount = config.getStringList("tidemark.controller.voters").size();
-    long neededBytes = (voterCount - 1) * bytesPerPeer + OTHER_DIRECT_BYTES;
-    if (limitBytes < neededBytes) {
-      throw new IllegalArgumentException(
-          "The JVM allows %s KiB of direct memory, but Akka's transport may need more between %s nodes. Set -XX:MaxDirectMemorySize=%sM or higher"
-              .formatted(limitBytes >> 10, voterCount, (neededBytes >> 20) + 1));
-    }
-  }
-
-  /** Describes the application's choices that a node accepts, but that can make it unavailable. */
   public static List<String> warnings(Config config) {
-    List<String> warnings = new ArrayList<>();
-    long neededRestarts = restartsWhileAPeerIsDown(config);
-    if (config.getInt(MAX_RESTARTS_PATH) < neededRestarts) {
-      warnings.add(
-          "%s is %s, which is too low for the outbound-restart-backoff, so Akka can terminate this node while another node is down. Set it to at least %s"
-              .formatted(MAX_RESTARTS_PATH, config.getInt(MAX_RESTARTS_PATH), neededRestarts));
-    }
+    List<String> warnings = new ArrayList<>(SettingNameValidator.describeIgnoredSettings(config));
     String version = config.getString("akka.version");
     if (!version.matches(TESTED_VERSIONS)) {
       warnings.add(
@@ -160,18 +129,5 @@ public final class HostSettingsCheck {
               .formatted(version));
     }
     return warnings;
-  }
-
-  /**
-   * Returns how often Artery can restart its streams to a peer that refuses connections, within the
-   * period in which it counts restarts. The ordinary stream, and the large-message stream that the
-   * application may enable, each restart after three retries, which take one, two and four times
-   * the backoff.
-   */
-  private static long restartsWhileAPeerIsDown(Config config) {
-    Config artery = config.getConfig("akka.remote.artery.advanced");
-    long periodMs = artery.getDuration("outbound-restart-timeout").toMillis();
-    long backoffMs = Math.max(1, artery.getDuration("outbound-restart-backoff").toMillis());
-    return 2 * (periodMs / (7 * backoffMs) + 1);
   }
 }

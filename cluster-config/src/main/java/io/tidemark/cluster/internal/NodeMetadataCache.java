@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal;
 
-import akka.actor.Address;
 import io.tidemark.internal.controller.healing.HealingSettings;
 import io.tidemark.internal.format.Voter;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -195,22 +194,17 @@ public final class NodeMetadataCache {
   }
 
   /**
-   * Returns the other brokers that have a port for crash detection and have not shut down, by
-   * broker ID.
+   * Returns the other brokers that have a port for other nodes and have not shut down, by broker
+   * ID.
    */
-  public Map<Integer, PeerCrashDetector.Peer> peersToWatch(
-      MetadataImage metadata, Address selfAddress) {
+  public Map<Integer, PeerCrashDetector.Peer> peersToWatch(MetadataImage metadata) {
     Map<Integer, PeerCrashDetector.Peer> peers = new HashMap<>();
     for (RegisteredBroker broker : metadata.brokers().values()) {
       if (broker.id() != brokerId && broker.livenessPort() > 0 && !broker.hasShutDown()) {
         peers.put(
             broker.id(),
             new PeerCrashDetector.Peer(
-                broker.incarnation(),
-                broker.host(),
-                broker.livenessPort(),
-                "%s://%s@%s"
-                    .formatted(selfAddress.protocol(), selfAddress.system(), broker.address())));
+                broker.incarnation(), broker.address(), broker.livenessPort()));
       }
     }
     return peers;

@@ -32,7 +32,11 @@ class HostSettingsCheckTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"akka.remote.artery.advanced.outbound-max-restarts, 5", "akka.version, 0.9.1"})
+  @CsvSource({
+    "tidemark.ports.liveness, 0",
+    "tidemark.data-connections, off",
+    "akka.version, 0.9.1"
+  })
   void a_risky_application_setting_causes_one_warning_that_names_the_setting(
       String path, String value) {
     assertThat(HostSettingsCheck.warnings(included(path + " = " + value)))
@@ -57,33 +61,5 @@ class HostSettingsCheckTest {
   @CsvSource({"2.8.5", "2.6.21", "1.7.0", "1.0.3"})
   void a_tested_version_causes_no_warning(String version) {
     assertThat(HostSettingsCheck.warnings(included("akka.version = " + version))).isEmpty();
-  }
-
-  @ParameterizedTest
-  @CsvSource({"256, 256", "off, 256", "256, off"})
-  void large_message_destinations_are_rejected_until_header_compression_is_disabled(
-      String actorRefs, String manifests) {
-    String own =
-        """
-        tidemark.controller.voters = [a, b, c]
-        akka.remote.artery.large-message-destinations = [/user/images]
-        akka.remote.artery.advanced.compression { actor-refs.max = %s, manifests.max = %s }
-        """
-            .formatted(actorRefs, manifests);
-    String remedy =
-        "akka.remote.artery.advanced.compression { actor-refs.max = off, manifests.max = off }";
-
-    assertThatThrownBy(() -> HostSettingsCheck.check(included(own))).hasMessageEndingWith(remedy);
-    HostSettingsCheck.check(included(own + remedy));
-  }
-
-  @Test
-  void ten_megabytes_of_direct_memory_are_enough_for_three_voters_but_not_for_five() {
-    Config three = included("tidemark.controller.voters = [a, b, c]");
-    Config five = included("tidemark.controller.voters = [a, b, c, d, e]");
-
-    HostSettingsCheck.checkDirectMemory(three, 10 << 20);
-    assertThatThrownBy(() -> HostSettingsCheck.checkDirectMemory(five, 10 << 20))
-        .hasMessageContaining("-XX:MaxDirectMemorySize=12M");
   }
 }

@@ -1,207 +1,130 @@
 package io.tidemark.cluster.internal;
 
+import static java.util.concurrent.TimeUnit.SECONDS;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import com.typesafe.config.ConfigFactory;
-import io.tidemark.cluster.internal.PeerCrashDetector.Peer;
-import io.tidemark.internal.channel.ConnectionsExtension;
+import io.tidemark.internal.channel.PeerConnections;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
 import java.net.ServerSocket;
-import java.net.Socket;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.concurrent.BlockingQueue;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class PeerCrashDetectorTest {
-  private static final String HOST = "127.0.0.1";
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private record Crash(int broker, UUID incarnation) {}
 
   private final BlockingQueue<Crash> crashes = new LinkedBlockingQueue<>();
-  private final ActorTestKit kit = startSystem();
-  private volatile boolean nameServerHangs;
-  private volatile InetSocketAddress outdatedAnswer;
-  private PeerCrashDetector watcher;
+  private final List<ActorTestKit> systems = new ArrayList<>();
+  private final List<Integer> ports = FreePorts.find(2);
+  private final UUID incarnation = UUID.randomUUID();
+  private final String address = "127.0.0.1:" + ports.get(0);
+  private final int port = ports.get(1);
+  private final PeerConnections connections = PeerConnections.get(startSystem(0, 0).system());
+  private final PeerCrashDetector detector =
+      new PeerCrashDetector(connections, (broker, id) -> crashes.add(new Crash(broker, id)));
 
-  private static ActorTestKit startSystem() {
-    return ActorTestKit.create(
-        ConfigFactory.parseString("akka.remote.artery.bind.hostname = " + HOST));
+  private ActorTestKit startSystem(int arteryPort, int dataPort) {
+    String settings =
+        """
+        akka.actor.provider = remote
+        akka.remote.artery.canonical { hostname = "127.0.0.1", port = %s }
+        akka.remote.artery.advanced.shutdown-flush-timeout = 10 ms
+        tidemark.ports.data = %s
+        """;
+    systems.add(
+        ActorTestKit.create(
+            "nodes", ConfigFactory.parseString(settings.formatted(arteryPort, dataPort))));
+    return systems.getLast();
   }
 
-  @BeforeEach
-  void start() throws IOException {
-    watcher =
-        new PeerCrashDetector(
-            ConnectionsExtension.get(kit.system()),
-            this::resolve,
-            (broker, incarnation) -> crashes.add(new Crash(broker, incarnation)));
+  private ActorTestKit startPeer() {
+    ActorTestKit peer = startSystem(ports.get(0), port);
+    PeerConnections.get(peer.system()).listen(request -> {});
+    return peer;
+  }
+
+  private ServerSocket listen() throws IOException {
+    return new ServerSocket(port, 10, InetAddress.getLoopbackAddress());
+  }
+
+  private void watchPeer() {
+    detector.watch(Map.of(2, new PeerCrashDetector.Peer(incarnation, address, port)));
+  }
+
+  private void awaitConnection() {
+    await().atMost(TIMEOUT).until(() -> connections.isConnectedTo(address));
+  }
+
+  private void assertCrashIsReported() throws InterruptedException {
+    assertThat(crashes.poll(TIMEOUT.toSeconds(), SECONDS)).isEqualTo(new Crash(2, incarnation));
+    assertThat(detector.deadBrokerIds()).containsExactly(2);
   }
 
   @AfterEach
   void stop() {
-    kit.shutdownTestKit();
-  }
-
-  private CompletionStage<InetSocketAddress> resolve(Peer peer) {
-    if (outdatedAnswer != null) {
-      return CompletableFuture.completedFuture(outdatedAnswer);
-    }
-    return nameServerHangs
-        ? new CompletableFuture<>()
-        : CompletableFuture.completedFuture(new InetSocketAddress(peer.host(), peer.port()));
+    systems.forEach(ActorTestKit::shutdownTestKit);
   }
 
   @Test
-  void a_hanging_dns_server_does_not_prevent_the_detection_of_a_peer_exit() throws Exception {
-    UUID incarnation = UUID.randomUUID();
-    ServerSocket peer = listen(0);
-    Peer known = peerAt(incarnation, peer.getLocalPort());
-    watcher.watch(Map.of(2, known));
-    Socket link = peer.accept();
-    nameServerHangs = true;
-    watcher.watch(Map.of(2, known, 3, peerAt(UUID.randomUUID(), 1)));
+  void the_exit_of_a_peer_is_reported_with_its_incarnation() throws Exception {
+    ActorTestKit peer = startPeer();
+    watchPeer();
+    awaitConnection();
 
-    peer.close();
-    link.close();
+    peer.shutdownTestKit();
 
-    assertEquals(new Crash(2, incarnation), crashes.poll(60, TimeUnit.SECONDS));
-  }
-
-  @Test
-  void the_exit_of_a_peer_process_is_reported_with_its_incarnation() throws Exception {
-    UUID incarnation = UUID.randomUUID();
-    ServerSocket peer = listen(0);
-    watcher.watch(Map.of(2, peerAt(incarnation, peer.getLocalPort())));
-    Socket link = peer.accept();
-
-    peer.close();
-    link.close();
-
-    assertEquals(new Crash(2, incarnation), crashes.poll(60, TimeUnit.SECONDS));
-  }
-
-  @Test
-  void two_nodes_watch_each_other_and_the_survivor_detects_the_exit_of_the_other()
-      throws Exception {
-    UUID incarnation = UUID.randomUUID();
-    ActorTestKit other = startSystem();
-    PeerCrashDetector peer =
-        new PeerCrashDetector(
-            ConnectionsExtension.get(other.system()), this::resolve, (broker, id) -> {});
-    peer.watch(Map.of(1, peerAt(UUID.randomUUID(), watcher.port())));
-    try (ServerSocket probe = listen(0)) {
-      watcher.watch(
-          Map.of(
-              2, peerAt(incarnation, peer.port()), 3, peerAt(incarnation, probe.getLocalPort())));
-      probe.accept().close();
-      probe.accept().close();
-    }
-
-    other.shutdownTestKit();
-
-    assertEquals(new Crash(2, incarnation), awaitCrashOf(2));
-  }
-
-  @Test
-  void
-      the_host_name_is_resolved_again_if_another_process_accepts_connections_at_the_former_address()
-          throws Exception {
-    try (ServerSocket stranger = listen(0);
-        ServerSocket peer = listen(0)) {
-      outdatedAnswer = new InetSocketAddress(HOST, stranger.getLocalPort());
-      watcher.watch(Map.of(2, peerAt(UUID.randomUUID(), peer.getLocalPort())));
-      Socket wrong = stranger.accept();
-
-      outdatedAnswer = null;
-      wrong.close();
-
-      peer.setSoTimeout(60_000);
-      peer.accept().close();
-    }
+    assertCrashIsReported();
   }
 
   @Test
   void a_lost_connection_to_a_running_peer_is_reopened_and_not_reported_as_a_crash()
       throws Exception {
-    try (ServerSocket peer = listen(0)) {
-      watcher.watch(Map.of(2, peerAt(UUID.randomUUID(), peer.getLocalPort())));
-
+    try (ServerSocket peer = listen()) {
+      watchPeer();
+      peer.accept().close();
       peer.accept().close();
 
-      Socket again = peer.accept();
-      assertTrue(again.isConnected());
-      assertEquals(0, crashes.size());
+      assertThat(crashes).isEmpty();
     }
   }
 
   @Test
-  void a_peer_that_starts_late_is_reported_as_crashed_only_after_it_has_connected_and_exited()
-      throws Exception {
-    int port = FreePorts.find(1).get(0);
-    UUID incarnation = UUID.randomUUID();
-    watcher.watch(Map.of(2, peerAt(incarnation, port)));
+  void a_peer_that_was_never_reached_counts_as_dead_but_is_not_reported_as_crashed() {
+    watchPeer();
 
-    ServerSocket late = listen(port);
-    Socket link = late.accept();
-    assertEquals(0, crashes.size());
-    late.close();
-    link.close();
+    await().atMost(TIMEOUT).until(() -> detector.deadBrokerIds().contains(2));
 
-    assertEquals(new Crash(2, incarnation), crashes.poll(60, TimeUnit.SECONDS));
-  }
-
-  private Crash awaitCrashOf(int broker) throws InterruptedException {
-    Crash crash = crashes.poll(60, TimeUnit.SECONDS);
-    while (crash != null && crash.broker() != broker) {
-      crash = crashes.poll(60, TimeUnit.SECONDS);
-    }
-    return crash;
-  }
-
-  private static ServerSocket listen(int port) throws IOException {
-    return new ServerSocket(port, 10, InetAddress.getByName(HOST));
-  }
-
-  private static Peer peerAt(UUID incarnation, int port) {
-    return new Peer(incarnation, HOST, port, "");
+    assertThat(crashes).isEmpty();
   }
 
   @Test
+  @Tag("long")
   void a_peer_that_returns_after_a_false_alarm_is_reported_again_when_it_exits() throws Exception {
-    int port = FreePorts.find(1).get(0);
-    UUID incarnation = UUID.randomUUID();
-    ServerSocket proxy = listen(port);
-    watcher.watch(Map.of(2, peerAt(incarnation, port)));
-    Socket link = proxy.accept();
-    proxy.close();
-    link.close();
-    assertEquals(new Crash(2, incarnation), awaitCrashOf(2));
-
-    ActorTestKit other =
-        ActorTestKit.create(
-            ConfigFactory.parseString(
-                "akka.remote.artery.bind.hostname = %s, tidemark.ports.liveness = %s"
-                    .formatted(HOST, port)));
-    try {
-      new PeerCrashDetector(
-          ConnectionsExtension.get(other.system()), this::resolve, (broker, id) -> {});
-      await().atMost(60, TimeUnit.SECONDS).until(() -> watcher.deadBrokerIds().isEmpty());
-    } finally {
-      other.shutdownTestKit();
+    try (ServerSocket proxy = listen()) {
+      watchPeer();
+      proxy.accept().close();
+      proxy.accept().close();
     }
+    assertCrashIsReported();
 
-    assertEquals(new Crash(2, incarnation), awaitCrashOf(2));
+    ActorTestKit peer = startPeer();
+    awaitConnection();
+    assertThat(detector.deadBrokerIds()).isEmpty();
+    peer.shutdownTestKit();
+
+    assertCrashIsReported();
   }
 }

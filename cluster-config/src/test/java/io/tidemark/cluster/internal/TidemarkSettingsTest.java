@@ -23,6 +23,14 @@ class TidemarkSettingsTest {
       """;
 
   @Test
+  void the_frame_size_follows_a_larger_frame_size_of_artery_but_not_a_smaller_one() {
+    String akkasDefault = "akka.remote.artery.advanced.maximum-frame-size = 256 KiB";
+
+    assertEquals(2 << 20, TidemarkSettings.from(config("")).maxMessageBytes());
+    assertEquals(1088 << 10, TidemarkSettings.from(config(akkasDefault)).maxMessageBytes());
+  }
+
+  @Test
   void a_valid_configuration_is_parsed_without_warnings_and_with_the_default_rack_and_journal() {
     TidemarkSettings settings = TidemarkSettings.from(config(""));
 
@@ -42,7 +50,7 @@ class TidemarkSettingsTest {
         "tidemark.broker.id | -1 | -1 | 0 to 2147483647",
         "tidemark.broker.id | one | one | 0 to 2147483647",
         "tidemark.broker.id | 2147483648 | 2147483648 | 0 to 2147483647",
-        "akka.remote.artery.advanced.maximum-frame-size | 128KiB | 131072 | 262144 to 1073741824 bytes",
+        "tidemark.max-frame-size | 128KiB | 131072 | 262144 to 58720256 bytes",
         "tidemark.broker.rack | [] | [] | a text",
         "tidemark.controller.voters | [] | [] | a list of host:port, one for each voter",
         "tidemark.controller.voters | null | nothing | a list of host:port, one for each voter",
@@ -96,7 +104,7 @@ class TidemarkSettingsTest {
   @ParameterizedTest
   @ValueSource(
       strings = {
-        "akka.remote.artery.advanced.maximum-frame-size = 256 KiB",
+        "tidemark.max-frame-size = 256 KiB",
         "tidemark.replication.replica-lag-time-max = 4s",
         "tidemark.controller.voters = [\"a:1\", \"b:2\"]"
       })

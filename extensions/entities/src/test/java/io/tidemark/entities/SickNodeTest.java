@@ -22,6 +22,7 @@ import akka.stream.Materializer;
 import io.tidemark.cluster.Failover;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.failover.internal.EntityLeaseGate;
+import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.time.Duration;
 import java.util.List;
@@ -108,6 +109,30 @@ class SickNodeTest {
   }
 
   @Test
+  void the_workers_of_a_node_whose_remoting_alone_has_failed_move_without_overlap() {
+    try (TidemarkTestKit kit = threeNodes(PATIENT)) {
+      int oldest = startWorkers(kit);
+      ActorSystem<Void> node = kit.node(oldest);
+      await(
+          () ->
+              Node.of(node).broker().image().brokers().values().stream()
+                  .allMatch(RegisteredBroker::started));
+      Executor remoting =
+          node.dispatchers()
+              .lookup(DispatcherSelector.fromConfig("akka.remote.default-remote-dispatcher"));
+      CompletableFuture<Void> released = new CompletableFuture<>();
+      long uid = uidOf(node);
+
+      try {
+        IntStream.range(0, 200).forEach(i -> remoting.execute(() -> block(released::isDone)));
+        assertMovedWithoutOverlap(uid);
+      } finally {
+        released.complete(null);
+      }
+    }
+  }
+
+  @Test
   void a_leaving_node_gives_up_its_lease_before_it_is_removed_from_the_cluster() {
     try (TidemarkTestKit kit =
         TidemarkTestKit.singleNode().withSettings(SETTINGS + LONG_TIMEOUTS).start()) {
@@ -152,7 +177,8 @@ class SickNodeTest {
 
       List<ActorSystem<Void>> nodes = nodesOf(kit);
       await(() -> nodes.stream().anyMatch(it -> Node.of(it).status().isController()));
-      int third = nodes.stream().map(it -> Node.of(it).status().isController()).toList().indexOf(true) + 1;
+      int third =
+          nodes.stream().map(it -> Node.of(it).status().isController()).toList().indexOf(true) + 1;
       kit.disconnect(third % 3 + 1, (third + 1) % 3 + 1);
       await(() -> !failoversOf(kit.node(third)).isEmpty());
       int ended = failoversOf(kit.node(third)).get(0).brokerId();

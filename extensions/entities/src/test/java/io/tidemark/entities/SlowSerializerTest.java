@@ -60,8 +60,7 @@ class SlowSerializerTest {
         for (ActorSystem<Void> node : nodes) {
           await(EntityLeaseGate.of(node.classicSystem())::isOpen);
         }
-        // Two links to one node may share an inbound lane.
-        assertThat(SERIALIZERS.getQueueLength()).isGreaterThanOrEqualTo(LINKS + nodes.size());
+        assertThat(SERIALIZERS.getQueueLength()).isGreaterThanOrEqualTo(2 * nodes.size());
       } finally {
         SERIALIZERS.release(2 * LINKS);
       }

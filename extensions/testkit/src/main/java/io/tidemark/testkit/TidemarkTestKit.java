@@ -99,7 +99,7 @@ public final class TidemarkTestKit extends TestCluster {
    * Returns a test kit that supports {@link #disconnect} and {@link #isolate}.
    *
    * <p>To drop messages, the test kit enables Artery's test mode. Records still travel over
-   * Tidemark's data connections, which drop them between disconnected nodes. The connections
+   * Tidemark's own connections, which drop them between disconnected nodes. The connections
    * themselves stay open, whereas {@link TidemarkProcesses} lets them time out.
    *
    * <p>If {@link #withSettings(String)} disables {@code akka.remote.artery.advanced.test-mode}

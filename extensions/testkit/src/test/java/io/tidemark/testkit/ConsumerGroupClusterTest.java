@@ -250,7 +250,7 @@ class ConsumerGroupClusterTest {
     int coordinator;
     do {
       coordinator = coordinator();
-    } while (!new GroupLoad(system, cluster.brokerLookup(), cluster.addressOf(coordinator), topicId)
+    } while (!new GroupLoad(system, cluster.connections(), cluster.addressOf(coordinator), topicId)
         .commit(group, created));
     cluster.stop(coordinator);
 

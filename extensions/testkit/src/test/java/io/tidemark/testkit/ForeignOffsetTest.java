@@ -111,7 +111,7 @@ class ForeignOffsetTest {
           TestProbe<GroupAnswered> responses = TestProbe.create(cluster.clientSystem());
           for (int id = 1; id <= 3; id++) {
             cluster
-                .brokerLookup()
+                .connections()
                 .tell(cluster.addressOf(id), new AskGroup(id, commit, responses.getRef()));
           }
           assertThat(responses.receiveSeveralMessages(3))

@@ -5,10 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorSystem;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
-import io.tidemark.internal.wire.BrokerActorLookup;
 import io.tidemark.internal.wire.BrokerMessage.AskGroup;
 import io.tidemark.internal.wire.BrokerMessage.GroupAnswered;
 import java.time.Duration;
@@ -22,7 +22,7 @@ final class GroupLoad {
   private static final int SMALL_FOR_EACH_LARGE = 5;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-  private final BrokerActorLookup nodes;
+  private final PeerConnections nodes;
   private final String coordinator;
   private final UUID topic;
   private final TestProbe<GroupAnswered> responses;
@@ -31,7 +31,7 @@ final class GroupLoad {
    * @param coordinator its address
    * @param topic the one whose offsets are committed
    */
-  GroupLoad(ActorSystem<?> system, BrokerActorLookup nodes, String coordinator, UUID topic) {
+  GroupLoad(ActorSystem<?> system, PeerConnections nodes, String coordinator, UUID topic) {
     this.topic = topic;
     this.nodes = nodes;
     this.coordinator = coordinator;

@@ -10,7 +10,7 @@ import io.tidemark.client.ClusterDescription;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.common.PartitionDescription;
-import io.tidemark.internal.wire.BrokerActorLookup;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import io.tidemark.testkit.internal.nodes.TestNodeSettings;
 import java.io.File;
@@ -144,8 +144,8 @@ public final class LocalCluster implements AutoCloseable {
   }
 
   /** The way to its brokers. */
-  BrokerActorLookup brokerLookup() {
-    return new BrokerActorLookup(clientSystem);
+  PeerConnections connections() {
+    return PeerConnections.get(clientSystem);
   }
 
   /**

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import akka.actor.Address;
-import akka.actor.CoordinatedShutdown;
 import akka.actor.typed.ActorSystem;
 import akka.cluster.Cluster;
 import java.time.Duration;
@@ -36,18 +35,18 @@ class QuarantineTest {
   }
 
   @Test
-  void a_node_that_the_others_have_quarantined_shuts_down_and_returns_after_a_restart() {
+  void a_node_that_the_others_have_quarantined_serves_again_without_a_restart() {
     remove(1, List.of(3));
 
-    assertOnlyNode3RestartsAfterHealing();
+    assertAllServeAfterHealing();
   }
 
   @Test
-  void only_the_node_without_a_controller_shuts_down_if_the_quarantine_is_mutual() {
+  void all_nodes_serve_again_although_the_quarantine_is_mutual() {
     remove(1, List.of(3));
     remove(3, List.of(1, 2));
 
-    assertOnlyNode3RestartsAfterHealing();
+    assertAllServeAfterHealing();
   }
 
   private void remove(int operatorsNode, List<Integer> members) {
@@ -62,16 +61,15 @@ class QuarantineTest {
         .until(() -> memberCount(operatorsNode) == 3 - members.size());
   }
 
-  private void assertOnlyNode3RestartsAfterHealing() {
+  private void assertAllServeAfterHealing() {
     ActorSystem<Void> quarantined = kit.node(3);
 
     kit.heal();
 
-    awaitCondition(() -> quarantined.whenTerminated().isCompleted());
-    assertThat(CoordinatedShutdown.get(quarantined).getShutdownReason())
-        .contains(CoordinatedShutdown.clusterDowningReason());
-    kit.restart(3);
     List.of(1, 2, 3).forEach(kit::awaitReady);
+    kit.createTopic("orders", 3);
+    kit.awaitInSync("orders");
+    assertThat(kit.node(3)).isSameAs(quarantined);
   }
 
   private int memberCount(int id) {

@@ -9,7 +9,7 @@ import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
-import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.serialization.Serializer;
 import io.tidemark.testkit.internal.nodes.ConditionPoller;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
@@ -58,16 +58,16 @@ class TestingExampleTest {
     }
     int leader = TIDEMARK.leader("replicated", 0);
 
-    awaitDataConnection(TIDEMARK.system(), leader);
+    awaitConnection(TIDEMARK.system(), leader);
     TIDEMARK.ids().stream()
         .filter(id -> id != leader)
-        .forEach(follower -> awaitDataConnection(TIDEMARK.node(follower), leader));
+        .forEach(follower -> awaitConnection(TIDEMARK.node(follower), leader));
   }
 
-  private static void awaitDataConnection(ActorSystem<?> from, int node) {
+  private static void awaitConnection(ActorSystem<?> from, int node) {
     ConditionPoller.pollUntil(
-        "a data connection from " + from.address() + " to node " + node,
-        () -> DataChannels.get(from).isConnectedTo(TIDEMARK.node(node).address()),
+        "a connection from " + from.address() + " to node " + node,
+        () -> PeerConnections.get(from).isConnectedTo(TIDEMARK.remotingAddresses().get(node - 1)),
         connected -> connected);
   }
 

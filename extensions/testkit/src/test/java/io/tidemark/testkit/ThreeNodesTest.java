@@ -1,9 +1,6 @@
 package io.tidemark.testkit;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.tidemark.cluster.internal.node.Node;
-import io.tidemark.internal.channel.DataChannels;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -52,9 +49,6 @@ class ThreeNodesTest {
 
       TIDEMARK.awaitInSync("cut");
       numbers.assertAllStored();
-      assertThat(TIDEMARK.ids())
-          .as("the nodes, each of which must have received records over a data connection")
-          .allMatch(id -> DataChannels.get(TIDEMARK.node(id)).hasReceivedRecords());
     }
   }
 

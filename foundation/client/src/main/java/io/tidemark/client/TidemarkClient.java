@@ -27,8 +27,7 @@ import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.client.internal.transport.RequestRetrier;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.internal.channel.ArterySettings;
-import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.FrameSize;
 import io.tidemark.internal.channel.artery.ArteryConnectionMonitor;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
@@ -89,8 +88,7 @@ public final class TidemarkClient {
     Config config = Objects.requireNonNull(system, "system").settings().config();
 
     checkSettings(config);
-    // If data channels cannot start, fail here and not in an actor at its first message.
-    DataChannels.get(system);
+
     this.apiTimeout = apiTimeout(config);
     this.fetchMemory = new FetchMemoryLimiter(fetchMemoryBytes(config));
     this.system = system;
@@ -117,18 +115,19 @@ public final class TidemarkClient {
    */
   public static TidemarkClient connect(ClassicActorSystemProvider system, List<String> bootstrap) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
-    int frameBytes = ArterySettings.acceptedFrameBytes(typed.settings().config());
+    int frameBytes = FrameSize.acceptedBytes(typed.settings().config());
     return new TidemarkClient(typed, ClusterNodes.ofClientPorts(typed, bootstrap), frameBytes);
   }
 
   /**
-   * Creates a client that reaches the brokers through Akka remoting. Use it only in an actor system
-   * that is trusted like a node, such as a member of the Akka cluster, and use {@link #connect}
-   * elsewhere. An actor system can reach only one cluster in this way: the cluster of its own node
-   * or, without a node, the cluster of its newest client.
+   * Creates a client that finds the brokers through Akka remoting, and connects to their ports for
+   * other nodes, {@code tidemark.ports.data}. Use it only in an actor system that is trusted like a
+   * node, such as a member of the Akka cluster, and use {@link #connect} elsewhere. An actor system
+   * can reach only one cluster in this way: the cluster of its own node or, without a node, the
+   * cluster of its newest client.
    *
-   * <p>A batch of records must fit into this actor system's {@code
-   * akka.remote.artery.advanced.maximum-frame-size}, so give it the same value as the nodes.
+   * <p>A batch of records must fit into this actor system's {@code tidemark.max-frame-size}, so
+   * give it the same value as the nodes.
    *
    * @param bootstrap the remoting {@code host:port} of one or more brokers
    * @throws IllegalArgumentException if the list is empty or a setting is invalid
@@ -137,10 +136,10 @@ public final class TidemarkClient {
       ClassicActorSystemProvider system, List<String> bootstrap) {
     ActorSystem<?> typed = Adapter.toTyped(system.classicSystem());
     Config config = typed.settings().config();
-    ArterySettings.checkHeaderCompression(config);
+
     ArteryConnectionMonitor.start(typed);
     return new TidemarkClient(
-        typed, new ClusterNodes(typed, bootstrap), ArterySettings.maxFrameBytes(config));
+        typed, new ClusterNodes(typed, bootstrap), FrameSize.maxBytes(config));
   }
 
   /**
@@ -153,6 +152,7 @@ public final class TidemarkClient {
   public static void checkSettings(Config config) {
     SettingNameValidator.check(config);
     SecuritySettings.from(config);
+    FrameSize.maxBytes(config);
     apiTimeout(config);
     fetchMemoryBytes(config);
     ProducerConfig.from(config.getConfig(ProducerConfig.CONFIG_PATH));

@@ -14,14 +14,13 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** The transport drops what is larger than a frame, and does not tell who sent it. */
 class ClientFrameTest {
 
   @Test
   void a_record_too_large_for_the_client_transport_is_rejected_at_once() {
-    // A data connection could carry the record, but its fallback to Artery could not.
-    String defaultFrameSize = "akka.remote.artery.advanced.maximum-frame-size = 256 KiB";
-    ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(defaultFrameSize));
+
+    String smallFrames = "tidemark.max-frame-size = 256 KiB";
+    ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(smallFrames));
     try {
       FakeBroker broker = new FakeBroker(kit.system(), 1);
       broker.maxBatchBytes = 1 << 20;
@@ -37,22 +36,19 @@ class ClientFrameTest {
           assertThrows(ExecutionException.class, () -> sent.get(30, TimeUnit.SECONDS));
       ProducerException failure = assertInstanceOf(ProducerException.class, rejection.getCause());
       assertEquals(ErrorCode.MESSAGE_TOO_LARGE, failure.error());
-      assertTrue(failure.getMessage().contains("maximum-frame-size"), failure.getMessage());
+      assertTrue(failure.getMessage().contains("tidemark.max-frame-size"), failure.getMessage());
     } finally {
       kit.shutdownTestKit();
     }
   }
 
   @Test
-  void a_client_of_the_client_ports_does_not_depend_on_the_settings_of_artery() {
-    String largeStream = "akka.remote.artery.large-message-destinations = [/user/images]";
-    ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(largeStream));
+  void a_client_can_send_a_batch_of_1_mib_with_akkas_default_frame_size() {
+    ActorTestKit kit = ActorTestKit.create("client", FakeBroker.config(""));
     List<String> brokers = List.of("127.0.0.1:1");
     try {
       assertTrue(TidemarkClient.connect(kit.system(), brokers).maxBatchBytes() > 1 << 20);
-      assertThrows(
-          IllegalArgumentException.class,
-          () -> TidemarkClient.connectByRemoting(kit.system(), brokers));
+      assertTrue(TidemarkClient.connectByRemoting(kit.system(), brokers).maxBatchBytes() > 1 << 20);
     } finally {
       kit.shutdownTestKit();
     }

@@ -7,7 +7,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AlterTopicConfigs;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmMetadataOffset;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreatePartitions;
@@ -84,7 +84,7 @@ final class FakeBroker {
   FakeBroker(ActorSystem<?> system, int partitions) {
     this.partitions = partitions;
     this.address = "127.0.0.1:" + system.address().getPort().orElseThrow();
-    DataChannels.get(system)
+    PeerConnections.get(system)
         .listen(system.systemActorOf(replica(), "replica", Props.empty())::tell);
     system.systemActorOf(
         Behaviors.<Void>setup(

@@ -4,7 +4,7 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -54,7 +54,7 @@ final class ScriptedBroker {
 
   ScriptedBroker(ActorSystem<?> system) {
     this.address = "127.0.0.1:" + system.address().getPort().orElseThrow();
-    DataChannels.get(system).listen(this::handleReplicaRequest);
+    PeerConnections.get(system).listen(this::handleReplicaRequest);
     system.systemActorOf(
         Behaviors.<Void>setup(
             context -> {

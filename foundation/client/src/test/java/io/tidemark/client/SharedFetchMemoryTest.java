@@ -34,7 +34,6 @@ class SharedFetchMemoryTest {
           "client",
           FakeBroker.config(
               """
-              akka.remote.artery.advanced.maximum-frame-size = 1088 KiB
               tidemark.client.fetch-memory = 1 MiB
               """));
   private final ScriptedBroker broker = new ScriptedBroker(kit.system());

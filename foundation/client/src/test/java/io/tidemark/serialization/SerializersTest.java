@@ -32,11 +32,14 @@ class SerializersTest {
   private static final ActorTestKit KIT =
       ActorTestKit.create(
           ConfigFactory.parseMap(
-              Map.of("tidemark.control-messages.test", SerializersTest.class.getName())));
+              Map.of(
+                  "tidemark.control-messages.test",
+                  SerializersTest.class.getName(),
+                  "akka.actor.serialization-bindings.\"%s\"".formatted(Wish.class.getName()),
+                  "tidemark-control")));
 
   record Order(String customer, Instant at, Optional<String> note) {}
 
-  /** Bound to Jackson by this module's own configuration. */
   @ControlMessage.Name("wish")
   record Wish(String text) implements ControlMessage {}
 

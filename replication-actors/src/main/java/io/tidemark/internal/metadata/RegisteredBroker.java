@@ -13,8 +13,8 @@ import java.util.UUID;
  * @param incarnation a new ID for each start of the process
  * @param directoryId identifies the data directory
  * @param address {@code host:port} of its actor system
- * @param livenessPort a TCP port that is open while the process runs, so that other nodes can
- *     detect a crash quickly; 0 for none
+ * @param livenessPort the port on which the process accepts connections from other nodes, which
+ *     also shows them when it exits; 0 for none
  * @param rack the broker's rack; empty when not set
  * @param maxMessageBytes maximum message size of the broker's Akka remoting
  * @param fenced whether the broker counts as dead: it is in no ISR and leads no partition

@@ -19,11 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInstance;
 import org.junit.jupiter.api.TestMethodOrder;
 
-/**
- * The network drops a leader's messages to its followers, and then theirs to it. This is one-way
- * only for the data connections. Votes and heartbeats use Artery, whose test mode drops them in
- * both directions.
- */
+/** The network drops a leader's messages to its followers, and then theirs to it. */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class OneWayCut {

@@ -1,6 +1,5 @@
 package io.tidemark.cluster.internal.join;
 
-import akka.actor.ActorRef;
 import akka.actor.Address;
 import akka.actor.AddressFromURIString;
 import akka.actor.CoordinatedShutdown;
@@ -24,16 +23,13 @@ import io.tidemark.cluster.internal.join.ClusterJoinCore.Effect;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.Status;
 import io.tidemark.cluster.internal.join.ClusterJoinCore.View;
 import io.tidemark.internal.broker.access.BrokerApi;
-import io.tidemark.internal.channel.artery.RemovedPeers;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.metadata.MetadataImage;
-import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.HashSet;
-import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -46,8 +42,8 @@ import org.slf4j.Logger;
  * that the controller quorum recognizes. It reads only the node's own copies of the metadata and of
  * Akka's membership, and sends nothing while they agree.
  *
- * <p>It shuts the node down in two cases, which only a restart can end: the quorum has excluded a
- * node whose application needs the membership, or a quarantine has locked the node out.
+ * <p>It shuts the node down if the quorum has excluded it and its application needs the membership,
+ * because only a restart can end that.
  */
 final class ClusterJoinActor extends AbstractBehavior<Object> {
   static final String NAME = "tidemark-join";
@@ -88,7 +84,6 @@ final class ClusterJoinActor extends AbstractBehavior<Object> {
   private final Cluster cluster;
   private final ClusterJoinCore.Setup setup;
   private final ClusterJoinCore core;
-  private final QuarantineCheck quarantine = new QuarantineCheck(System.nanoTime());
   private boolean hasJoined;
   private boolean isExcluded;
   private boolean isRestarting;
@@ -127,16 +122,7 @@ final class ClusterJoinActor extends AbstractBehavior<Object> {
 
   @Override
   public Receive<Object> createReceive() {
-    return newReceiveBuilder()
-        .onMessage(Check.class, this::onCheck)
-        .onMessage(String.class, this::onQuarantineNotice)
-        .build();
-  }
-
-  /** Handles the notice of the peer at this {@code host:port}, which has quarantined this node. */
-  private Behavior<Object> onQuarantineNotice(String peer) {
-    quarantine.recordQuarantine(List.of(peer), System.nanoTime());
-    return this;
+    return newReceiveBuilder().onMessage(Check.class, this::onCheck).build();
   }
 
   /**
@@ -157,46 +143,14 @@ final class ClusterJoinActor extends AbstractBehavior<Object> {
       core.decide(metadata, view, node.peers().deadBrokerIds(), nowNanos).forEach(this::execute);
       node.deadMembers().update(metadata, setup.downingTimeNanos(), nowNanos);
       // A node that is down has already been dealt with as the application's settings say.
-      if (view.status() != Status.DOWN) {
-        restartIfNecessary(metadata, nowNanos);
+      if (view.status() != Status.DOWN && isExcluded && node.isMembershipNeeded().getAsBoolean()) {
+        downSelfForRestart();
       }
     }
     boolean isMember = hasJoined && metadata.nodes().recognizedCluster().hasMember(setup.uid());
     boolean isNewcomer = !isMember && system.uptime() < NEWCOMER_TIME.toSeconds();
     timers.startSingleTimer(check, isNewcomer ? NEWCOMER_INTERVAL : MEMBER_INTERVAL);
     return this;
-  }
-
-  private void restartIfNecessary(MetadataImage metadata, long nowNanos) {
-    List<String> quarantinedPeers = findRunningButQuarantinedPeers(metadata);
-    quarantine.recordQuarantine(quarantinedPeers, nowNanos);
-    // Artery does not tell a removed member of its quarantine, but it lets actor selections pass.
-    for (String peer : quarantinedPeers) {
-      system
-          .classicSystem()
-          .actorSelection(addressOf(peer) + "/system/" + NAME)
-          .tell(setup.address(), ActorRef.noSender());
-    }
-    List<String> lockedOutBy =
-        quarantine.findLockout(!node.metadata().isControllerSilent(), nowNanos);
-    if (!lockedOutBy.isEmpty()) {
-      downSelfForRestart(
-          ("it has no controller, and Akka's remoting has quarantined the connections to %s. That"
-                  + " follows a removal from the Akka cluster or a very long network partition")
-              .formatted(lockedOutBy));
-    } else if (isExcluded && node.isMembershipNeeded().getAsBoolean()) {
-      downSelfForRestart(
-          "it is not in the Akka cluster that the controller quorum recognizes. That cluster has"
-              + " removed it, or was formed without it");
-    }
-  }
-
-  private List<String> findRunningButQuarantinedPeers(MetadataImage metadata) {
-    return metadata.brokers().values().stream()
-        .filter(it -> node.peers().isAlive(it.id()))
-        .map(RegisteredBroker::address)
-        .filter(it -> RemovedPeers.contains(system, addressOf(it)))
-        .toList();
   }
 
   private Address addressOf(String hostAndPort) {
@@ -269,13 +223,13 @@ final class ClusterJoinActor extends AbstractBehavior<Object> {
    * Shuts the node down like any downed member. Downing stops its singletons at once, whereas a
    * graceful shutdown would hand them over to other members of the wrong cluster.
    */
-  private void downSelfForRestart(String reason) {
+  private void downSelfForRestart() {
     isRestarting = true;
     log.warn(
-        "The node at {} downs itself and must be restarted, because {}. After the restart, it can"
-            + " join the others",
-        setup.address(),
-        reason);
+        "The node at {} downs itself and must be restarted, because it is not in the Akka cluster that the"
+            + " controller quorum recognizes. That cluster has removed it, or was formed without it."
+            + " After the restart, it can join the others",
+        setup.address());
     cluster.down(cluster.selfAddress());
     if (system.settings().config().getBoolean("akka.cluster.run-coordinated-shutdown-when-down")) {
       // Start the shutdown here, so that the callback cannot give it another reason and exit code.

@@ -275,7 +275,7 @@ public final class ClusterJoinCore {
             // An earlier process with another broker ID may have had this node's address.
             .filter(it -> !it.address().equals(node.address()))
             .toList();
-    // If all of them refuse connections, a firewall may admit only Artery's port.
+    // If all of them refuse connections, a firewall may reject this node's connections to them.
     boolean allSeemDead = running.stream().allMatch(it -> deadBrokerIds.contains(it.id()));
     List<String> candidates =
         running.stream()

@@ -12,8 +12,8 @@ import akka.cluster.MemberStatus;
 import akka.cluster.UniqueAddress;
 import akka.pattern.Patterns;
 import io.tidemark.cluster.internal.NodeAddresses;
+import io.tidemark.internal.channel.artery.ReachableMembers;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.internal.wire.ArteryControlStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -167,7 +167,7 @@ final class JoinAdmission {
       if (RUNNING_STATUSES.contains(member.status())
           && !address.equals(joining)
           && !address.equals(cluster.selfAddress())
-          && ArteryControlStream.isReachableMember(Adapter.toTyped(system), address)) {
+          && ReachableMembers.contains(Adapter.toTyped(system), address)) {
         members.add(NodeAddresses.hostPort(address));
       }
     }

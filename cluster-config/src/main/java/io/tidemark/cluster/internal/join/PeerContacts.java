@@ -22,7 +22,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Finds out which peers can reach this actor system while it starts. This class is thread-safe.
+ * Finds out which members of the Akka cluster can reach this actor system through Akka's remoting
+ * while it joins. This class is thread-safe.
  *
  * <p>A restarted pod has a new IP address, but a peer may have the old one in a DNS cache. The pod
  * then reaches that peer, while nothing comes back. Artery sends a response over the responder's
@@ -96,7 +97,7 @@ public final class PeerContacts implements Extension {
    * Contacts the peers that have not responded yet. Call it repeatedly, because messages can be
    * lost. The result completes when all of these peers have responded.
    */
-  public CompletableFuture<Void> probe(Collection<String> addresses) {
+  CompletableFuture<Void> probe(Collection<String> addresses) {
     List<Peer> probed = addresses.stream().map(it -> peers.computeIfAbsent(it, Peer::new)).toList();
     probed.forEach(Peer::probe);
     return CompletableFuture.allOf(
@@ -104,7 +105,7 @@ public final class PeerContacts implements Extension {
   }
 
   /** Returns those of the peers that have never responded, in alphabetical order. */
-  public List<String> silentAmong(Collection<String> addresses) {
+  List<String> silentAmong(Collection<String> addresses) {
     return addresses.stream()
         .filter(it -> !peers.containsKey(it) || !peers.get(it).responded.isDone())
         .distinct()
@@ -137,7 +138,7 @@ public final class PeerContacts implements Extension {
   }
 
   /** Describes the wait for these peers, in words that complete "The node waits for". */
-  public static String describeWaitFor(List<String> silentPeers) {
+  static String describeWaitFor(List<String> silentPeers) {
     return ("its peers %s to reach it. If they are running and this node's IP address has changed,"
             + " a DNS cache still gives them the old address. Otherwise, check the network")
         .formatted(silentPeers);

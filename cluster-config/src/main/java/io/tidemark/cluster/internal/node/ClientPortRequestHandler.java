@@ -49,8 +49,8 @@ import java.util.stream.Collectors;
  */
 final class ClientPortRequestHandler implements ClientRequestHandler {
   /**
-   * The maximum size of a controller request, which is forwarded and must therefore fit into
-   * Artery's default frame.
+   * The maximum size of a controller request, which is forwarded on the connection for votes and
+   * heartbeats.
    */
   private static final int MAX_CONTROLLER_REQUEST_BYTES = 200 << 10;
 

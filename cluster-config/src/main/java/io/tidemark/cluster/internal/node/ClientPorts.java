@@ -5,9 +5,9 @@ import com.typesafe.config.Config;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.ClientPort;
 import io.tidemark.internal.broker.access.ResponseDispatchingBroker;
-import io.tidemark.internal.channel.ArterySettings;
 import io.tidemark.internal.channel.ClientRequestHandler;
 import io.tidemark.internal.channel.ConnectionsExtension;
+import io.tidemark.internal.channel.FrameSize;
 import io.tidemark.internal.channel.handshake.PortKind;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
@@ -80,7 +80,7 @@ public final class ClientPorts {
    * @param ready the ports start accepting connections when this stage completes
    */
   void serve(int brokerId, BrokerApi broker, CompletionStage<?> ready) {
-    int maxFetchBytes = ArterySettings.maxFrameBytes(config);
+    int maxFetchBytes = FrameSize.maxBytes(config);
     Function<Executor, ClientRequestHandler> handlerFactory =
         executor ->
             new ClientPortRequestHandler(

@@ -19,14 +19,14 @@ final class NodeRegistration {
   /**
    * Returns the registration of this process.
    *
-   * @param livenessPort the port on which other nodes watch whether this process has exited
+   * @param dataPort the port on which this process accepts connections from other nodes
    * @param lostReplicas the partitions whose local logs are missing or incomplete
    */
   static RegisterBroker of(
       NodeContext node,
       NodeServices services,
       ClientPorts clientPorts,
-      int livenessPort,
+      int dataPort,
       List<PartitionId> lostReplicas) {
     TidemarkSettings settings = node.settings();
     LocalStorage storage = node.storage();
@@ -36,7 +36,7 @@ final class NodeRegistration {
         storage.directory().directoryId(),
         storage.directory().identity().clusterId().orElse(null),
         node.address(),
-        livenessPort,
+        dataPort,
         settings.rack(),
         settings.maxMessageBytes(),
         storage.replicasAreComplete(),

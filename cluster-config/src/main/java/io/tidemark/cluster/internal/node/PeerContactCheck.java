@@ -5,49 +5,51 @@ import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
 import io.tidemark.cluster.internal.NodeAddresses;
 import io.tidemark.cluster.internal.NodeMetadataCache;
-import io.tidemark.cluster.internal.join.PeerContacts;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
- * Probes a starting node's peers until each running one has reached the node once, and reports each
- * contact to the broker, which stays fenced until then. It also keeps the node unready until then,
- * which matters for a peer that came into service at the same moment as this node. Otherwise a
- * rolling update could stop the next node while a peer still sends to this node's previous IP
- * address. This class is thread-safe.
+ * Waits until a starting node has a connection to each running peer, and reports each one to the
+ * broker, which stays fenced until then. It also keeps the node unready until then, which matters
+ * for a peer that came into service at the same moment as this node. Otherwise a rolling update
+ * could stop the next node while a peer cannot reach this one, for example because it has this
+ * node's previous IP address. This class is thread-safe.
  *
  * <p>A peer counts as running unless the controller has fenced it or it is shutting down, so a peer
  * that has crashed or is paused delays the node by at most a session timeout. Once the check has
  * passed, it is over: a peer that starts later has to wait itself.
  */
 final class PeerContactCheck {
-  private static final Duration INTERVAL = Duration.ofMillis(100);
+  private static final Duration INTERVAL = Duration.ofMillis(50);
 
   private final ActorSystem<?> system;
   private final NodeMetadataCache metadata;
   private final List<String> configuredVoters;
-  private final PeerContacts contacts;
+  private final PeerConnections connections;
   private final CompletableFuture<Cancellable> timer = new CompletableFuture<>();
-  private final Set<String> probedPeers = ConcurrentHashMap.newKeySet();
+  private final Set<String> reachedPeers = ConcurrentHashMap.newKeySet();
   private volatile boolean hasPassed;
 
   PeerContactCheck(ActorSystem<?> system, NodeMetadataCache metadata, List<String> voters) {
     this.system = system;
     this.metadata = metadata;
     this.configuredVoters = voters;
-    this.contacts = PeerContacts.get(system);
+    this.connections = PeerConnections.get(system);
   }
 
   /**
-   * Contacts the peers periodically until the check has passed.
+   * Looks at the connections periodically until the check has passed.
    *
    * @param onReached receives the {@code host:port} of each peer that has reached this node
    */
@@ -65,26 +67,58 @@ final class PeerContactCheck {
   }
 
   /**
-   * Probes the peers once, and ends the check if all running peers are known and have responded.
+   * Reports the new connections, and ends the check if all running peers are known and have one.
    */
   private void check(Consumer<String> onReached, Runnable onPassed) {
     boolean isInService = metadata.isReady();
     List<String> peers = requiredPeers();
     for (String peer : peers) {
-      if (probedPeers.add(peer)) {
-        contacts.probe(List.of(peer)).thenRun(() -> onReached.accept(peer));
+      if (connections.isConnectedTo(peer) && reachedPeers.add(peer)) {
+        onReached.accept(peer);
       }
     }
-    if (contacts.probe(peers).isDone() && isInService) {
+    if (reachedPeers.containsAll(peers) && isInService) {
       hasPassed = true;
       timer.thenAccept(Cancellable::cancel);
       onPassed.run();
     }
   }
 
-  /** Returns the {@code host:port} of each peer that has yet to reach this node. */
-  List<String> silentPeers() {
-    return hasPassed ? List.of() : contacts.silentAmong(requiredPeers());
+  /**
+   * Describes the wait for the peers that have yet to be connected, in words that complete "The
+   * node waits for". Returns nothing once the check has passed.
+   */
+  Optional<String> describeWaitForPeers() {
+    return hasPassed
+        ? Optional.empty()
+        : describeWaitFor(requiredPeers().stream().filter(it -> !reachedPeers.contains(it)));
+  }
+
+  /**
+   * Describes the wait for the voters to which this node has no connection now, if there are any.
+   */
+  Optional<String> describeWaitForVoters() {
+    String self = NodeAddresses.hostPort(system.address());
+    return describeWaitFor(
+        metadata.voterAddressesOr(configuredVoters).stream()
+            .filter(it -> !it.equals(self) && !connections.isConnectedTo(it)));
+  }
+
+  private Optional<String> describeWaitFor(Stream<String> peers) {
+    List<String> missing = peers.distinct().sorted().toList();
+    if (missing.isEmpty()) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        ("a connection to its peers %s, whose ports for other nodes are %s. Check that they run, and"
+                + " that Akka's port and tidemark.ports.data are open between the nodes. If this"
+                + " node's IP address has changed, a DNS cache may still give them the old address")
+            .formatted(missing, missing.stream().map(this::describePortOf).toList()));
+  }
+
+  private String describePortOf(String peer) {
+    int port = connections.portOf(peer);
+    return port == 0 ? "unknown" : peer.substring(0, peer.lastIndexOf(':') + 1) + port;
   }
 
   /**

@@ -3,7 +3,7 @@ package io.tidemark.cluster.internal.replica;
 import akka.actor.Address;
 import akka.actor.typed.ActorRef;
 import io.tidemark.cluster.internal.NodeAddresses;
-import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.partition.ReplicaCore;
@@ -29,7 +29,7 @@ import java.util.function.Supplier;
  * running.
  */
 public record PeerRequestRouter(
-    DataChannels channels,
+    PeerConnections connections,
     LocalReplicas localReplicas,
     Supplier<MetadataImage> image,
     RequestGate gate)
@@ -39,19 +39,7 @@ public record PeerRequestRouter(
   public void send(int brokerId, Ask request) {
     RegisteredBroker peer = image.get().brokers().get(brokerId);
     if (peer != null) {
-      channels.sendRequest(peer.address(), request);
-    }
-  }
-
-  /**
-   * Connects to all other unfenced brokers in advance, so that a new leader can be reached
-   * immediately.
-   */
-  public void connectToOthers(int localBrokerId) {
-    for (RegisteredBroker broker : image.get().brokers().values()) {
-      if (broker.id() != localBrokerId && !broker.fenced()) {
-        channels.connect(broker.address());
-      }
+      connections.sendRequest(peer.address(), request);
     }
   }
 
@@ -110,9 +98,7 @@ public record PeerRequestRouter(
     gate.handleRequest(
         CallerResolver.of(envelope.replyTo()),
         request,
-        response ->
-            channels.tell(
-                envelope.replyTo(), new ReplicaMessage.Reply(envelope.requestId(), response)),
+        response -> connections.respond(envelope, response),
         handler);
   }
 }

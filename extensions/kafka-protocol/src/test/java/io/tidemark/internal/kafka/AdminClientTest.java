@@ -239,7 +239,7 @@ class AdminClientTest {
 
     for (var call : List.of(creation.all(), change.all())) {
       String message = assertThrows(ExecutionException.class, call::get).getMessage();
-      assertTrue(message.endsWith("maximum-frame-size to at least 11 MiB"), message);
+      assertTrue(message.endsWith("max-frame-size to at least 11 MiB"), message);
     }
   }
 

@@ -43,7 +43,7 @@ class BlockedCoordinatorTest {
   static final TidemarkTestKit KIT =
       TidemarkTestKit.singleNode()
           .withSettings("tidemark.kafka.port = " + PORT)
-          .withSettings("akka.remote.artery.advanced.maximum-frame-size = 256 KiB");
+          .withSettings("tidemark.max-frame-size = 256 KiB");
 
   private final Admin admin = Clients.admin(PORT);
 

@@ -60,7 +60,7 @@ class RecordsAsInKafkaTest {
   static final ThreeBrokers BROKERS =
       new ThreeBrokers(
           """
-          akka.remote.artery.advanced.maximum-frame-size = 6 MiB
+          tidemark.max-frame-size = 6 MiB
           tidemark.replication.pending-max-bytes = 2 MiB
           """);
 

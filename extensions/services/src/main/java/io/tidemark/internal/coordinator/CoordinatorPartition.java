@@ -162,7 +162,7 @@ final class CoordinatorPartition<Q, A, R extends CoordinatorRecord> {
       if (response.error() == ErrorCode.MESSAGE_TOO_LARGE) {
         sender.warn(
             "Coordinator for %s-%s cannot write a record of more than %s bytes, and restarts; on all nodes, set"
-                + " akka.remote.artery.advanced.maximum-frame-size to 2 MiB",
+                + " tidemark.max-frame-size to 2 MiB",
             kind.topic(), id.partition(), sender.maxBatchBytes(id));
       }
       stop();

@@ -24,6 +24,13 @@ public final class SettingNameValidator {
       List.of("tidemark.broker.id", "tidemark.broker.storage", "tidemark.controller.voters");
 
   /**
+   * Settings that have no effect. They cause only a warning, so that one configuration serves both
+   * versions during a rolling upgrade and its rollback.
+   */
+  private static final List<String> IGNORED_PATHS =
+      List.of("tidemark.data-connections", "tidemark.ports.liveness");
+
+  /**
    * Describes configuration blocks, such as those of plugins and dispatchers, that accept the
    * settings of other blocks.
    *
@@ -111,6 +118,7 @@ public final class SettingNameValidator {
       String path = ROOT + "." + entry.getKey();
       boolean isKnown =
           knownPaths.contains(path.replaceFirst("\\.\\d+$", ""))
+              || IGNORED_PATHS.contains(path)
               || isInheritedSetting(path, reference)
               || (System.getProperty(path) != null && suggestionFor(path, knownPaths).isEmpty());
       if (!isKnown) {
@@ -122,6 +130,17 @@ public final class SettingNameValidator {
     if (!errors.isEmpty()) {
       throw new IllegalArgumentException(String.join("; ", errors));
     }
+  }
+
+  /** Returns a warning for each setting in the configuration that has no effect. */
+  public static List<String> describeIgnoredSettings(Config config) {
+    return IGNORED_PATHS.stream()
+        .filter(config::hasPath)
+        .map(
+            it ->
+                it
+                    + " has no effect, because nodes exchange all messages through tidemark.ports.data. Remove it")
+        .toList();
   }
 
   private static synchronized Config referenceConfig() {

@@ -3,8 +3,8 @@ package io.tidemark.internal.channel;
 import static java.util.concurrent.TimeUnit.MINUTES;
 
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.channel.handshake.ConnectionKind;
 import io.tidemark.internal.channel.handshake.ConnectionTarget;
-import io.tidemark.internal.channel.handshake.PortKind;
 import io.tidemark.internal.channel.socket.FrameFormat;
 import io.tidemark.internal.channel.socket.FramedConnection;
 import io.tidemark.internal.channel.socket.ProtocolVersions;
@@ -78,7 +78,11 @@ public final class BrokerConnection {
       ConnectionsExtension connections, String host, int port, IdentityCheck clusterCheck) {
     try {
       ConnectionTarget target =
-          new ConnectionTarget(PortKind.CLIENT, new InetSocketAddress(host, port), "");
+          new ConnectionTarget(
+              ConnectionKind.CLIENT,
+              new InetSocketAddress(host, port),
+              /* node= */ "",
+              /* portToken= */ "");
       FramedConnection connection =
           connections.connect(
               target,

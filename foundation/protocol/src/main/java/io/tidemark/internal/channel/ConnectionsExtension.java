@@ -42,7 +42,7 @@ import java.util.function.Function;
 /**
  * The Akka extension that opens Tidemark's own TCP ports and outgoing connections, and closes them
  * when the actor system terminates. These connections exist beside Akka's remoting: they carry
- * records between nodes, detect crashed processes, and serve clients outside of the cluster.
+ * Tidemark's messages between nodes, and serve clients outside of the cluster.
  *
  * <p>It owns the credentials and the selector threads. Handshakes run on a separate thread, so that
  * TLS negotiation and unauthenticated peers cannot delay replication.
@@ -199,6 +199,11 @@ public final class ConnectionsExtension implements Extension {
         : "tidemark.ports.bind-hostname";
   }
 
+  /** Returns the token that admits a peer to this node's port if there is no TLS and no secret. */
+  String portToken() {
+    return credentials.portToken();
+  }
+
   /** Returns the source of TLS sessions. Call this method only if TLS is enabled. */
   MutualTls requireCertificates() {
     return credentials.requireCertificates();
@@ -208,11 +213,11 @@ public final class ConnectionsExtension implements Extension {
    * Starts to connect to another node. If that fails, the returned connection closes.
    *
    * @param onAuthenticated receives the connection when both sides have authenticated. It must call
-   *     {@link FramedConnection#open} or {@link FramedConnection#keepIdle} before it returns
+   *     {@link FramedConnection#open} before it returns
    * @throws IOException if no socket can be created
    */
-  public FramedConnection connect(
-      ConnectionTarget target, Consumer<FramedConnection> onAuthenticated) throws IOException {
+  FramedConnection connect(ConnectionTarget target, Consumer<FramedConnection> onAuthenticated)
+      throws IOException {
     return connect(target, credentials.identity(), onAuthenticated);
   }
 
@@ -229,7 +234,7 @@ public final class ConnectionsExtension implements Extension {
                 log.warn(
                     () ->
                         "Connection to the %s port at %s: %s; it is retried"
-                            .formatted(target.port(), target.address(), fault)));
+                            .formatted(target.kind().port(), target.address(), fault)));
     ClientHandshake handshake =
         new ClientHandshake(
             connection, credentials.withIdentity(identity), target, onAuthenticated);
@@ -248,7 +253,7 @@ public final class ConnectionsExtension implements Extension {
    */
   public void serveClients(
       PortListener listener, Function<Executor, ClientRequestHandler> handlerFactory) {
-    int frameBytes = ArterySettings.acceptedFrameBytes(config);
+    int frameBytes = FrameSize.acceptedBytes(config);
     ClientMemoryLimiter memory =
         new ClientMemoryLimiter(
             MemoryBudgetExtension.of(classicSystem).open(MemoryCategory.REQUESTS, "client-port"),
@@ -266,7 +271,7 @@ public final class ConnectionsExtension implements Extension {
   }
 
   /** Runs a short task on the handshake thread, unless the actor system has terminated. */
-  public void schedule(long delayNanos, Runnable task) {
+  void schedule(long delayNanos, Runnable task) {
     handshakeLoop.schedule(delayNanos, task);
   }
 

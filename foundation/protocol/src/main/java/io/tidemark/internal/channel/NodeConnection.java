@@ -1,139 +1,77 @@
 package io.tidemark.internal.channel;
 
 import akka.actor.Address;
-import akka.actor.typed.ActorRef;
-import io.tidemark.common.ErrorCode;
+import akka.actor.typed.ActorRefResolver;
 import io.tidemark.internal.channel.artery.ArteryBlackholes;
+import io.tidemark.internal.channel.handshake.ConnectionKind;
 import io.tidemark.internal.channel.socket.ActorRefTable;
 import io.tidemark.internal.channel.socket.FrameFormat;
 import io.tidemark.internal.channel.socket.FramedConnection;
-import io.tidemark.internal.channel.socket.SendLimits;
-import io.tidemark.internal.protocol.IdentityCheck;
 import io.tidemark.internal.protocol.NodeIdentity;
-import io.tidemark.internal.protocol.replica.FetchResponse;
-import io.tidemark.internal.wire.DataMessageCodec;
-import io.tidemark.internal.wire.ReplicaMessage.Ask;
-import io.tidemark.internal.wire.ReplicaMessage.Data;
-import io.tidemark.internal.wire.ReplicaMessage.Reply;
-import java.nio.BufferOverflowException;
+import io.tidemark.internal.wire.ActorSystemIdentity;
 import java.nio.ByteBuffer;
+import java.util.List;
 import java.util.Objects;
-import java.util.function.BiConsumer;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
- * An established TCP connection that carries requests to replicas, such as produce and fetch, and
- * their replies between two nodes. It encodes outgoing messages as frames, and decodes incoming
- * frames for {@link DataChannels}, which delivers them to the local replica or to the actor that is
- * waiting for the reply.
+ * An established TCP connection between two nodes. Both nodes send requests and replies over it,
+ * whichever has opened it. In Artery's test mode, it drops the messages that a test has blocked
+ * ({@link ArteryBlackholes}).
  */
-final class NodeConnection implements FramedConnection.Handler {
+final class NodeConnection implements FramedConnection.Handler, PeerOutbox.Connection {
   private final FramedConnection connection;
+  private final ConnectionKind kind;
   private final Address peer;
-  private final @Nullable ArteryBlackholes blackholes;
-  private final IdentityCheck identity;
+  private final PeerResources shared;
   private final ActorRefTable refs;
-  private final int maxFrameBytes;
-  private final Consumer<Ask> requestHandler;
-  private final BiConsumer<ActorRef<Object>, Data> replyHandler;
 
-  /**
-   * Creates the handler for a connection whose handshake has succeeded.
-   *
-   * @param blackholes the links that a test has blocked, or null outside Artery's test mode
-   * @param replyHandler receives each reply together with the actor to which it is addressed
-   */
+  /** Creates the handler for a connection whose handshake has succeeded. */
   NodeConnection(
-      FramedConnection connection,
-      Address peer,
-      @Nullable ArteryBlackholes blackholes,
-      IdentityCheck identity,
-      ActorRefTable refs,
-      int maxFrameBytes,
-      Consumer<Ask> requestHandler,
-      BiConsumer<ActorRef<Object>, Data> replyHandler) {
+      FramedConnection connection, ConnectionKind kind, Address peer, PeerResources shared) {
     this.connection = connection;
+    this.kind = kind;
     this.peer = peer;
-    this.blackholes = blackholes;
-    this.identity = identity;
-    this.refs = refs;
-    this.maxFrameBytes = maxFrameBytes;
-    this.requestHandler = requestHandler;
-    this.replyHandler = replyHandler;
-  }
-
-  /**
-   * Sends a request, which needs no recipient because the peer routes it by partition. Returns
-   * false if the request does not fit into a frame.
-   */
-  boolean sendRequest(Ask request) {
-    return send(null, request);
-  }
-
-  /**
-   * Sends a message. Returns false if it does not fit into a frame, and must be sent another way.
-   *
-   * @param recipient the recipient of a reply, or null for a request
-   */
-  boolean send(@Nullable ActorRef<?> recipient, Data message) {
-    if (blackholes != null && blackholes.dropsMessagesTo(peer)) {
-      return true;
-    }
-    FrameFormat.Frame frame;
-    try {
-      frame =
-          FrameFormat.of(
-              DataMessageCodec.kindOf(message),
-              head -> {
-                if (recipient != null) {
-                  refs.put(head, recipient);
-                }
-                DataMessageCodec.writeHead(message, head, refs);
-              },
-              DataMessageCodec.tailOf(message));
-    } catch (BufferOverflowException e) {
-      return false;
-    }
-    if (frame.sizeInBytes() - FrameFormat.LENGTH_BYTES > maxFrameBytes) {
-      return false;
-    }
-    if (!SendLimits.hasRoomFor(frame.sizeInBytes(), connection.unsentBytes())) {
-      if (message instanceof Ask ask) {
-        var rejection =
-            ask.request()
-                .errorResponse(
-                    ErrorCode.REQUEST_TIMED_OUT, "the node has not read earlier requests yet");
-        ask.replyTo().tell(new Reply(ask.requestId(), rejection));
-        return true;
-      }
-      if (message instanceof Reply(long requestId, FetchResponse _)) {
-        return send(
-            recipient,
-            new Reply(requestId, FetchResponse.failed(ErrorCode.REQUEST_TIMED_OUT, -1, -1)));
-      }
-    }
-    connection.send(frame);
-    if (refs.isFull()) {
-      connection.close("it has used " + ActorRefTable.MAX_REFS + " actor refs and is replaced");
-    }
-    return true;
+    this.shared = shared;
+    this.refs =
+        new ActorRefTable(
+            ActorRefResolver.get(shared.system()),
+            List.of(shared.system().address(), peer),
+            connection::sendWithNext);
   }
 
   @Override
-  public void handleFrame(byte kind, ByteBuffer body) {
-    if (kind == FrameFormat.REF) {
+  public void send(PeerOutbox.Message message) {
+    ArteryBlackholes blackholes = shared.blackholes();
+    if (blackholes != null && blackholes.dropsMessagesTo(peer)) {
+      return;
+    }
+    connection.send(message.encoder().apply(refs));
+    if (refs.isFull()) {
+      connection.close("it has used " + ActorRefTable.MAX_REFS + " actor refs and is replaced");
+    }
+  }
+
+  @Override
+  public long unsentBytes() {
+    return connection.unsentBytes();
+  }
+
+  @Override
+  public void fail(String reason) {
+    connection.fail(reason);
+  }
+
+  @Override
+  public void handleFrame(byte frameKind, ByteBuffer body) {
+    ArteryBlackholes blackholes = shared.blackholes();
+    if (frameKind == FrameFormat.REF) {
       // A blackhole must not drop this frame, because the peer announces each actor ref only once.
       refs.handleAnnouncement(body);
-      return;
-    }
-    if (blackholes != null && blackholes.dropsMessagesFrom(peer)) {
-      return;
-    }
-    if (DataMessageCodec.isRequest(kind)) {
-      requestHandler.accept((Ask) DataMessageCodec.read(kind, body, refs));
-    } else {
-      replyHandler.accept(refs.get(body), DataMessageCodec.read(kind, body, refs));
+    } else if (kind == ConnectionKind.CONTROL && frameKind != FrameFormat.CONTROL) {
+      // Only the handshake of a connection for records keeps other clusters away from the replicas.
+      throw new IllegalArgumentException("a control connection carries only control messages");
+    } else if (blackholes == null || !blackholes.dropsMessagesFrom(peer)) {
+      shared.codec().decode(frameKind, body, refs, peer, shared.inbox());
     }
   }
 
@@ -143,8 +81,10 @@ final class NodeConnection implements FramedConnection.Handler {
    */
   @Override
   public void tick(long now) {
-    identity
-        .check(Objects.requireNonNullElse(connection.peerIdentity(), NodeIdentity.UNKNOWN))
-        .ifPresent(it -> connection.close(it.reason()));
+    if (kind == ConnectionKind.RECORDS) {
+      ActorSystemIdentity.get(shared.system())
+          .check(Objects.requireNonNullElse(connection.peerIdentity(), NodeIdentity.UNKNOWN))
+          .ifPresent(it -> connection.close(it.reason()));
+    }
   }
 }

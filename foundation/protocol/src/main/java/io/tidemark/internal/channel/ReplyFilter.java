@@ -8,10 +8,9 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Remembers which local actors have recently sent a request to which node. {@link DataChannels},
- * which runs Tidemark's own TCP connections between nodes, drops replies to all other actors, so
- * that a peer cannot use such a connection to send messages to arbitrary actors. This class is
- * thread-safe.
+ * Remembers which local actors have recently sent a request to which node. {@link PeerInbox} drops
+ * replies to all other actors, so that a peer cannot use its connection to send messages to
+ * arbitrary actors. This class is thread-safe.
  */
 final class ReplyFilter {
 
@@ -19,7 +18,7 @@ final class ReplyFilter {
 
   private final long periodNanos;
   private volatile Set<ExpectedReply> current = ConcurrentHashMap.newKeySet();
-  private volatile Set<ExpectedReply> previous = Set.of();
+  private volatile Set<ExpectedReply> previous = ConcurrentHashMap.newKeySet();
 
   /**
    * Creates a filter that remembers each requester for one to two periods.
@@ -32,6 +31,12 @@ final class ReplyFilter {
 
   void add(ActorRef<?> requester, Address node) {
     current.add(new ExpectedReply(requester, node));
+  }
+
+  void remove(ActorRef<?> requester, Address node) {
+    ExpectedReply expected = new ExpectedReply(requester, node);
+    current.remove(expected);
+    previous.remove(expected);
   }
 
   boolean contains(ActorRef<?> requester, Address node) {

@@ -1,9 +1,10 @@
 /**
- * Opens Tidemark's own TCP connections and routes requests over them, so that record batches do not
- * compete with other messages in Akka's remoting (Artery).
+ * Opens Tidemark's own TCP connections and carries its messages over them, so that replication
+ * neither competes with the application's messages nor depends on Akka's remoting (Artery).
  *
- * <p>Between nodes, start with {@code DataChannels}. It keeps a {@code NodeRoute} for each peer,
- * which uses a {@code NodeConnection} or falls back to Artery.
+ * <p>Between nodes, start with {@code PeerConnections}. For each peer, a {@code PeerOutbox} bounds
+ * what is being sent, and a {@code NodeRoute} decides when its {@code PeerDialer} connects. {@code
+ * PeerInbox} delivers what arrives.
  *
  * <p>Clients outside of the Akka cluster connect to a broker's client port. {@code
  * BrokerConnection} is the client's end of such a connection, and {@code ClientConnection} is the

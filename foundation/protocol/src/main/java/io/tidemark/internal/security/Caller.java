@@ -28,7 +28,7 @@ public record Caller(Kind kind, String principal, String host, BooleanSupplier i
   public enum Kind {
     /** From within the process. */
     APPLICATION,
-    /** Through the actor system's transport or a data connection. Nodes may do everything. */
+    /** Through a connection between nodes. Nodes may do everything. */
     NODE,
     /** Through a port for clients. */
     CLIENT

@@ -160,9 +160,14 @@ public final class ControlSerializer extends SerializerWithStringManifest {
 
   @Override
   public byte[] toBinary(Object sent) {
-    Object message = ArteryControlStream.unwrap(sent);
+    return encode(ArteryControlStream.unwrap(sent), /* mayCompress= */ true);
+  }
+
+  /** Encodes a message. Only a message for Akka's remoting may be compressed. */
+  public byte[] encode(Object message, boolean mayCompress) {
     try {
-      byte[] body = compressIfLarge(mapper.writeValueAsBytes(message));
+      byte[] plain = mapper.writeValueAsBytes(message);
+      byte[] body = mayCompress ? compressIfLarge(plain) : plain;
       NodeIdentity self = identity.self();
       if (message instanceof ReplicaMessage.FromQuorumMember || self.equals(NodeIdentity.UNKNOWN)) {
         return body;

@@ -12,8 +12,8 @@ import io.tidemark.internal.wire.ReplicaMessage.Reply;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes requests to replicas and their responses, both for Tidemark's TCP connections and for
- * Akka's remoting.
+ * Encodes requests to replicas and their responses, for the connections between nodes and to
+ * clients.
  *
  * <p>A message has two parts, so that record batches can be sent without being copied. The head
  * contains a version, the request ID, the reply address of a request, the message's length-prefixed

@@ -1,33 +1,32 @@
 package io.tidemark.internal.channel;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertFalse;
+import static io.tidemark.internal.channel.handshake.ConnectionKind.CONTROL;
+import static io.tidemark.internal.channel.handshake.ConnectionKind.RECORDS;
+import static org.assertj.core.api.Assertions.assertThat;
 
-import akka.actor.testkit.typed.javadsl.TestInbox;
-import io.tidemark.common.Acks;
-import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.replica.ProduceRequest;
-import io.tidemark.internal.wire.ReplicaMessage;
-import io.tidemark.internal.wire.ReplicaMessage.Ask;
-import io.tidemark.internal.wire.ReplicaMessage.Located;
-import java.nio.ByteBuffer;
+import io.tidemark.internal.channel.socket.FrameFormat;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.UUID;
-import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-class NodeRouteTest implements NodeRoute.Network {
+class NodeRouteTest implements NodeRoute.Network, PeerObserver {
   private static final long SECOND = 1_000_000_000;
   private static final int PORT = 7;
+  private static final InetAddress HOST = InetAddress.ofLiteral("127.0.0.1");
+  private static final InetAddress NEW_HOST = InetAddress.ofLiteral("127.0.0.2");
 
-  private final TestInbox<ReplicaMessage> replicas = TestInbox.create();
-  private final List<Ask> byConnection = new ArrayList<>();
+  private record Timer(long deadline, Runnable task) {}
+
+  private final List<Timer> timers = new ArrayList<>();
+  private final List<NodeRoute.Attempt> attempts = new ArrayList<>();
+  private final List<String> observed = new ArrayList<>();
+  private final PeerOutbox outbox = new PeerOutbox();
   private long now;
   private int lookups;
-  private int connects;
-  private boolean isTimerScheduled;
-  private final NodeRoute route = new NodeRoute(this);
+  private int unreachablePort;
+  private final NodeRoute route = new NodeRoute(this, outbox);
 
   @Override
   public long now() {
@@ -35,128 +34,184 @@ class NodeRouteTest implements NodeRoute.Network {
   }
 
   @Override
-  public void lookUp(NodeRoute requester) {
+  public void schedule(long delayNanos, Runnable task) {
+    timers.add(new Timer(now + delayNanos, task));
+  }
+
+  @Override
+  public void lookUp() {
     lookups++;
   }
 
+  /** The name server answers only when a test says so. */
   @Override
-  public void connect(int port) {
-    connects++;
+  public void resolve() {}
+
+  @Override
+  public Runnable connect(NodeRoute.Attempt attempt) {
+    attempts.add(attempt);
+    return () -> {};
   }
 
   @Override
-  public void scheduleTick(NodeRoute requester) {
-    assertFalse(isTimerScheduled, "one timer at a time");
-    isTimerScheduled = true;
+  public void reportUnreachable(int port, String reason) {
+    unreachablePort = port;
   }
 
-  private void advanceNanos(long nanos) {
+  @Override
+  public void reportReachable() {
+    unreachablePort = 0;
+  }
+
+  @Override
+  public void handleConnected() {
+    observed.add("connected");
+  }
+
+  @Override
+  public void handleRefused(boolean hasExited) {
+    observed.add(hasExited ? "exited" : "refused");
+  }
+
+  private void advance(long nanos) {
     for (long until = now + nanos; now < until; ) {
-      now += NodeRoute.LOOKUP_INTERVAL_NANOS;
-      if (isTimerScheduled) {
-        isTimerScheduled = false;
-        route.handleTimePassed();
-      }
-    }
-  }
-
-  /** Each for another partition. */
-  private void sendRequests(int count, ByteBuffer records) {
-    for (int i = 0; i < count; i++) {
-      var request = new ProduceRequest(new PartitionId(new UUID(1, 1), i), Acks.ALL, records);
-      route.sendRequest(new Ask(i, request, replicas.getRef().narrow()));
+      now += SECOND / 100;
+      List<Timer> due = timers.stream().filter(it -> it.deadline() <= now).toList();
+      timers.removeAll(due);
+      due.forEach(it -> it.task().run());
     }
   }
 
   private void sendRequests(int count) {
-    sendRequests(count, ByteBuffer.allocate(0));
+    for (int i = 0; i < count; i++) {
+      outbox.sendOrQueue(
+          new PeerOutbox.Message(RECORDS, 0, refs -> FrameFormat.of(FrameFormat.PING, new byte[0])),
+          this::now);
+      route.connectIfNeeded();
+    }
   }
 
-  private static List<Long> idsOf(List<? extends ReplicaMessage> requests) {
-    return requests.stream().map(it -> ((Ask) it).requestId()).toList();
+  private NodeRoute.Attempt lastControlAttempt() {
+    return attempts.stream().filter(it -> it.kind() == CONTROL).toList().getLast();
   }
 
-  private static List<Long> upTo(int count) {
-    return LongStream.range(0, count).boxed().toList();
+  private void closeControl(NodeRoute.Outcome outcome) {
+    route.handleClosed(lastControlAttempt(), outcome, "a test");
+    advance(SECOND);
+  }
+
+  private void observeRunningNode() {
+    route.addObserver(this, PORT);
+    route.handleResolved(HOST);
+    route.handleLocated(PORT, "token");
   }
 
   @Test
-  void requests_for_10000_partitions_need_one_lookup_and_keep_their_order() {
+  void requests_for_10000_partitions_need_one_lookup_and_one_connection() {
     sendRequests(10_000);
-    route.handleLocated(new Located(replicas.getRef(), PORT));
-    route.handleConnected(byConnection::add);
-    advanceNanos(60 * SECOND);
+    route.handleResolved(HOST);
+    route.handleLocated(PORT, "token");
 
-    assertEquals(upTo(10_000), idsOf(byConnection));
-    assertEquals(List.of(1, 1), List.of(lookups, connects));
-    assertFalse(isTimerScheduled);
+    assertThat(lookups).isOne();
+    assertThat(attempts)
+        .containsExactly(
+            new NodeRoute.Attempt(0, RECORDS, new InetSocketAddress(HOST, PORT), "token"));
   }
 
   @Test
-  void a_silent_node_is_looked_up_five_times_a_second_until_its_requests_expire() {
+  void a_silent_node_is_looked_up_with_a_backoff_until_its_requests_expire() {
     sendRequests(10_000);
-    advanceNanos(60 * SECOND);
-    route.handleConnected(byConnection::add);
 
-    assertEquals(NodeRoute.QUEUE_TIMEOUT_NANOS / NodeRoute.LOOKUP_INTERVAL_NANOS, lookups);
-    assertEquals(List.of(), byConnection);
+    advance(60 * SECOND);
+
+    assertThat(lookups).isBetween(5, 10);
+    assertThat(timers).isEmpty();
   }
 
   @Test
-  void waiting_requests_are_limited_in_bytes() {
-    sendRequests(1_000, ByteBuffer.allocate(1 << 20));
-    route.handleConnected(byConnection::add);
+  void an_exit_is_noticed_although_neither_dns_nor_remoting_answers() {
+    observeRunningNode();
+    route.handleOpened(lastControlAttempt());
 
-    assertEquals(upTo(63), idsOf(byConnection));
+    closeControl(NodeRoute.Outcome.ACCEPTED);
+    closeControl(NodeRoute.Outcome.REFUSED);
+
+    assertThat(observed).containsExactly("connected", "exited");
+    assertThat(lastControlAttempt().portToken()).isEqualTo("token");
   }
 
   @Test
-  void after_one_connect_timeout_requests_fall_back_to_artery_without_waiting_again() {
-    sendRequests(3);
-    route.handleLocated(new Located(replicas.getRef(), PORT));
-    advanceNanos(SECOND);
-    assertEquals(upTo(3), idsOf(replicas.getAllReceived()));
+  void a_port_that_never_was_open_does_not_count_as_an_exit() {
+    observeRunningNode();
 
-    route.handleLocated(new Located(replicas.getRef(), PORT));
-    sendRequests(2);
+    closeControl(NodeRoute.Outcome.REFUSED);
 
-    assertEquals(upTo(2), idsOf(replicas.getAllReceived()));
-    assertEquals(2, connects);
+    assertThat(observed).containsExactly("refused");
   }
 
   @Test
-  void without_a_connection_requests_wait_for_a_lookup_instead_of_using_an_expired_actor_ref() {
-    TestInbox<ReplicaMessage> restarted = TestInbox.create();
-    route.handleLocated(new Located(replicas.getRef(), 0));
-    advanceNanos(NodeRoute.RECEIVER_TTL_NANOS);
+  void a_refusal_is_no_exit_while_the_nodes_own_connection_is_open() {
+    observeRunningNode();
+    closeControl(NodeRoute.Outcome.ACCEPTED);
+    Runnable incoming = () -> {};
+    route.handleIncoming(CONTROL, incoming);
 
-    sendRequests(3);
-    route.handleLocated(new Located(restarted.getRef(), 0));
+    closeControl(NodeRoute.Outcome.REFUSED);
+    route.handleIncomingClosed(CONTROL, incoming);
+    closeControl(NodeRoute.Outcome.REFUSED);
 
-    assertFalse(replicas.hasMessages());
-    assertEquals(upTo(3), idsOf(restarted.getAllReceived()));
+    assertThat(observed).containsExactly("refused", "exited");
   }
 
   @Test
-  void after_the_loss_of_a_connection_requests_wait_for_the_next_lookup() {
-    route.handleLocated(new Located(replicas.getRef(), PORT));
-    route.handleConnected(byConnection::add);
-    route.handleDisconnected();
+  void a_refusal_at_the_previous_process_s_address_is_no_exit_of_the_new_process() {
+    observeRunningNode();
+    closeControl(NodeRoute.Outcome.ACCEPTED);
+    route.removeObserver(this);
 
-    sendRequests(3);
+    route.addObserver(this, PORT);
+    closeControl(NodeRoute.Outcome.REFUSED);
 
-    assertFalse(replicas.hasMessages());
-    assertEquals(1, lookups);
+    assertThat(observed).containsExactly("refused");
   }
 
   @Test
-  void a_request_too_large_for_a_frame_falls_back_to_artery_without_delaying_other_requests() {
-    route.handleConnected(request -> request.requestId() != 0 && byConnection.add(request));
+  void an_attempt_at_a_former_ip_address_is_abandoned_when_the_name_has_a_new_one() {
+    observeRunningNode();
+    closeControl(NodeRoute.Outcome.ACCEPTED);
+    NodeRoute.Attempt outdated = lastControlAttempt();
 
-    sendRequests(3);
-    route.handleLocated(new Located(replicas.getRef(), PORT));
+    route.handleResolved(NEW_HOST);
 
-    assertEquals(List.of(1L, 2L), idsOf(byConnection));
-    assertEquals(List.of(0L), idsOf(replicas.getAllReceived()));
+    assertThat(lastControlAttempt().address().getAddress()).isEqualTo(NEW_HOST);
+    assertThat(route.handleOpened(outdated)).isFalse();
+  }
+
+  @Test
+  void the_port_of_a_node_that_answers_only_lookups_is_reported_until_it_is_reached() {
+    observeRunningNode();
+    closeControl(NodeRoute.Outcome.UNANSWERED);
+    route.handleLocated(PORT, "token");
+    assertThat(unreachablePort).isZero();
+
+    advance(NodeRoute.UNREACHABLE_NANOS);
+    route.handleLocated(PORT, "token");
+    assertThat(unreachablePort).isEqualTo(PORT);
+
+    route.handleOpened(lastControlAttempt());
+    assertThat(unreachablePort).isZero();
+  }
+
+  @Test
+  void a_connected_node_costs_no_timer_and_no_lookup() {
+    observeRunningNode();
+    route.handleOpened(lastControlAttempt());
+    route.handleOpened(attempts.getLast());
+
+    advance(SECOND);
+
+    assertThat(attempts.getLast().kind()).isEqualTo(RECORDS);
+    assertThat(timers).isEmpty();
+    assertThat(lookups).isOne();
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.internal.wire;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import akka.actor.ExtendedActorSystem;
@@ -60,11 +61,15 @@ class ControlMessageTest {
   }
 
   @Test
-  void every_error_code_survives_a_serialization_round_trip() {
+  void every_error_code_survives_a_serialization_round_trip() throws NotSerializableException {
     ActorTestKit kit = ActorTestKit.create();
     try {
+      var serializer = new ControlSerializer((ExtendedActorSystem) Adapter.toClassic(kit.system()));
       for (ErrorCode code : ErrorCode.values()) {
-        kit.serializationTestKit().verifySerialization(new GroupAnswered(7, new Done(code)), true);
+        var message = new GroupAnswered(7, new Done(code));
+        assertEquals(
+            message,
+            serializer.fromBinary(serializer.toBinary(message), serializer.manifest(message)));
       }
     } finally {
       kit.shutdownTestKit();

@@ -4,6 +4,7 @@ import akka.actor.typed.ActorRef;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.broker.BrokerEffect;
 import io.tidemark.internal.broker.BrokerInput;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.log.repair.MissingRange;
 import io.tidemark.internal.log.repair.RepairProgress;
 import io.tidemark.internal.logging.NodeLoggerNames;
@@ -13,7 +14,6 @@ import io.tidemark.internal.partition.actor.PartitionReplica;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
-import io.tidemark.internal.wire.BrokerActorLookup;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.HashMap;
@@ -48,7 +48,7 @@ final class LogFileEffectExecutor {
   private final LocalReplicas localReplicas;
   private final ActorContext<BrokerMessage> context;
   private final Function<PartitionId, String> partitionNames;
-  private final BrokerActorLookup brokers;
+  private final PeerConnections peers;
 
   /** The ranges being read for other brokers. Only the actor adds to this set. */
   private final Set<BrokerEffect.SupplyRange> rangeReads = ConcurrentHashMap.newKeySet();
@@ -87,7 +87,7 @@ final class LogFileEffectExecutor {
     this.disk = disk;
     this.localReplicas = localReplicas;
     this.context = context;
-    this.brokers = new BrokerActorLookup(context.getSystem());
+    this.peers = PeerConnections.get(context.getSystem());
   }
 
   void execute(BrokerEffect.LogFileEffect effect) {
@@ -107,7 +107,7 @@ final class LogFileEffectExecutor {
                       null));
       case BrokerEffect.FetchRange fetch -> {
         MissingRange range = fetch.range();
-        brokers.tell(
+        peers.tell(
             fetch.from().address(),
             new BrokerMessage.FetchRange(
                 partition,
@@ -162,7 +162,7 @@ final class LogFileEffectExecutor {
             (batches, failure) -> {
               rangeReads.remove(supply);
               if (failure == null) {
-                brokers.tell(
+                peers.tell(
                     supply.to().address(),
                     new BrokerMessage.RangeFetched(
                         partition,

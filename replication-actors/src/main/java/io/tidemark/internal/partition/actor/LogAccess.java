@@ -6,7 +6,7 @@ import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.Terminated;
 import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.log.LogEvent;
@@ -113,7 +113,7 @@ public final class LogAccess {
       ActorRef<PartitionLog.Notice> owner) {
     this.reader = new BatchReader(storage.source(), persistenceId);
     this.cache = new LogTailCache(storage.cacheBudget());
-    this.recycler = new FetchBufferRecycler(DataChannels.get(context.getSystem())::releaseFrame);
+    this.recycler = new FetchBufferRecycler(PeerConnections.get(context.getSystem())::releaseFrame);
     this.diskFullReason = storage.diskFullReason();
     this.clock = ClusterClock.get(context.getSystem());
     this.freeBytes = storage.freeBytes();

@@ -10,7 +10,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.log.LogDamage;
 import io.tidemark.internal.log.LogState;
@@ -128,7 +128,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final LogAccess log;
   private final ClusterClock clock = ClusterClock.get(getContext().getSystem());
 
-  private final DataChannels channels;
+  private final PeerConnections peers;
   private final PendingRequests pendingRequests;
   private final FetchResponder fetchResponder;
   private final LogMaintenance maintenance;
@@ -169,7 +169,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     this.partition = partition;
     this.timers = timers;
     this.truncations = new TruncationRecorder(node.self(), this::partitionName, node.broker());
-    this.channels = DataChannels.get(context.getSystem());
+    this.peers = PeerConnections.get(context.getSystem());
     this.pendingRequests = new PendingRequests();
 
     this.deadlineTimer = new DeadlineTimer(timers, context.getSelf(), new TimePassed());
@@ -300,9 +300,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
         .handleRequest(
             CallerResolver.of(envelope.replyTo()),
             request,
-            response ->
-                channels.tell(
-                    envelope.replyTo(), new ReplicaMessage.Reply(envelope.requestId(), response)),
+            response -> peers.respond(envelope, response),
             callback -> submitRequest(request, /* internal= */ false, callback));
   }
 
@@ -401,7 +399,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     core.logEnd()
         .or(core::leaderLogEnd)
         .map(ReplicaMessage.LogEndDescribed::new)
-        .ifPresent(request.replyTo()::tell);
+        .ifPresent(it -> peers.reply(request.replyTo(), it));
     return this;
   }
 
@@ -527,11 +525,10 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private Behavior<ReplicaMessage> onDescribe(ReplicaMessage.Describe describe) {
     LogState state = core.log();
     if (state != null) {
-      describe
-          .replyTo()
-          .tell(
-              ReplicaDescriber.describe(
-                  partition, node.self(), core, state, truncations, deadlineTimer.now()));
+      peers.reply(
+          describe.replyTo(),
+          ReplicaDescriber.describe(
+              partition, node.self(), core, state, truncations, deadlineTimer.now()));
     }
     return this;
   }

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.tidemark.bench.security.ClusterSecurity;
 import io.tidemark.common.Acks;
+import io.tidemark.internal.channel.handshake.ConnectionKind;
 import io.tidemark.internal.channel.handshake.PortKind;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
@@ -148,13 +149,13 @@ public final class Attacker implements AutoCloseable {
   }
 
   /** Performs the handshake with the guest user's credentials, while claiming the given name. */
-  private HostileSocket handshake(int node, PortKind port, String name) throws IOException {
-    HostileSocket socket = connect(target.nodes().portOf(node, port));
+  private HostileSocket handshake(int node, ConnectionKind kind, String name) throws IOException {
+    HostileSocket socket = connect(target.nodes().portOf(node, kind.port()));
     if (tls == null) {
       socket.handshake(
-          HostileSocket.helloFrame(port, name), target.security().secretOf(ClusterSecurity.GUEST));
+          HostileSocket.helloFrame(kind, name), target.security().secretOf(ClusterSecurity.GUEST));
     } else {
-      socket.handshake(HostileSocket.helloFrame(port, name), tls);
+      socket.handshake(HostileSocket.helloFrame(kind, name), tls);
     }
     return socket;
   }
@@ -165,7 +166,9 @@ public final class Attacker implements AutoCloseable {
    */
   private HostileSocket login(int node) throws IOException {
     return handshake(
-        node, PortKind.CLIENT, tls == null ? ClusterSecurity.GUEST : "CN=" + ClusterSecurity.ADMIN);
+        node,
+        ConnectionKind.CLIENT,
+        tls == null ? ClusterSecurity.GUEST : "CN=" + ClusterSecurity.ADMIN);
   }
 
   /**
@@ -222,7 +225,8 @@ public final class Attacker implements AutoCloseable {
     String claimed =
         target.addressOf(randomNode()).replace("0.1:", random.nextBoolean() ? "0.1:" : "0.2:");
     HostileSocket socket =
-        handshake(node, random.nextBoolean() ? PortKind.DATA : PortKind.LIVENESS, claimed);
+        handshake(
+            node, random.nextBoolean() ? ConnectionKind.RECORDS : ConnectionKind.CONTROL, claimed);
     leaks.startReading(socket, true);
     socket.send(
         HostileSocket.frame(

@@ -2,7 +2,7 @@ package io.tidemark.chaos.attack;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.tidemark.internal.channel.handshake.PortKind;
+import io.tidemark.internal.channel.handshake.ConnectionKind;
 import io.tidemark.internal.version.BuildVersion;
 import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
@@ -76,10 +76,10 @@ final class HostileSocket implements AutoCloseable {
         .array();
   }
 
-  static byte[] helloFrame(PortKind port, String claimedName) {
+  static byte[] helloFrame(ConnectionKind kind, String claimedName) {
     ByteBuffer body = ByteBuffer.allocate(1_000).put("tide".getBytes(UTF_8));
     body.put((byte) BuildVersion.CURRENT.maxLevel());
-    for (String text : List.of(port.toString(), claimedName, "", "nonce")) {
+    for (String text : List.of(kind.toString(), claimedName, "", "nonce")) {
       body.putInt(text.length()).put(text.getBytes(UTF_8));
     }
     // The lowest version comes last, and the proof of a secret covers it.

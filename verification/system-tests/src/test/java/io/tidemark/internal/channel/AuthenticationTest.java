@@ -14,6 +14,7 @@ import akka.remote.artery.tcp.SSLEngineProvider;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.bench.security.CertificateAuthority;
 import io.tidemark.internal.channel.handshake.ClientHandshake;
+import io.tidemark.internal.channel.handshake.ConnectionKind;
 import io.tidemark.internal.channel.handshake.ConnectionTarget;
 import io.tidemark.internal.channel.handshake.HandshakeCredentials;
 import io.tidemark.internal.channel.handshake.MutualTls;
@@ -168,7 +169,7 @@ class AuthenticationTest {
   /**
    * Returns the caller's name as the listener sees it, or the reason for which one side has closed.
    */
-  private String greet(HandshakeCredentials from, PortKind port, HandshakeCredentials to)
+  private String greet(HandshakeCredentials from, ConnectionKind port, HandshakeCredentials to)
       throws IOException {
     CompletableFuture<String> name = new CompletableFuture<>();
     CompletableFuture<String> result = new CompletableFuture<>();
@@ -177,7 +178,7 @@ class AuthenticationTest {
             port.toString(),
             new InetSocketAddress("127.0.0.1", 0),
             loop,
-            ServerHandshake.protocol(to, port),
+            ServerHandshake.protocol(to, port.port()),
             new ConnectionLimits.Maximum(9, 9));
     listener.startAccepting(
         (accepted, who) -> {
@@ -195,7 +196,7 @@ class AuthenticationTest {
         new ClientHandshake(
             connection,
             from,
-            new ConnectionTarget(port, address, ""),
+            new ConnectionTarget(port, address, "", to.portToken()),
             opened -> {
               opened.open(loop, (kind, body) -> echoes.add(body), 1 << 20);
               result.complete(name.join());
@@ -207,8 +208,8 @@ class AuthenticationTest {
     return await(result).contains("no greeting within") ? greet(from, port, to) : result.join();
   }
 
-  private void assertRejected(HandshakeCredentials from, PortKind port, HandshakeCredentials to)
-      throws IOException {
+  private void assertRejected(
+      HandshakeCredentials from, ConnectionKind port, HandshakeCredentials to) throws IOException {
     String result = greet(from, port, to);
     assertTrue(result.startsWith("closed: "), result);
   }
@@ -216,15 +217,16 @@ class AuthenticationTest {
   @Test
   void the_node_secret_and_user_passwords_authenticate_only_their_owners_on_their_own_ports()
       throws IOException {
-    assertEquals(NODE, greet(with(SECRET), PortKind.DATA, with(SECRET)));
+    assertEquals(NODE, greet(with(SECRET), ConnectionKind.RECORDS, with(SECRET)));
     assertEquals(
         "alice",
-        greet(with("login = \"alice:of-alice-0123456789\""), PortKind.CLIENT, with(SECRET)));
-    assertRejected(with("login = \"bob:of-alice-0123456789\""), PortKind.CLIENT, with(SECRET));
+        greet(with("login = \"alice:of-alice-0123456789\""), ConnectionKind.CLIENT, with(SECRET)));
     assertRejected(
-        with("login = \"alice:of-the-nodes-0123456789\""), PortKind.CLIENT, with(SECRET));
-    assertRejected(with("secret = of-alice-0123456789"), PortKind.DATA, with(SECRET));
-    assertRejected(with(""), PortKind.LIVENESS, with(SECRET));
+        with("login = \"bob:of-alice-0123456789\""), ConnectionKind.CLIENT, with(SECRET));
+    assertRejected(
+        with("login = \"alice:of-the-nodes-0123456789\""), ConnectionKind.CLIENT, with(SECRET));
+    assertRejected(with("secret = of-alice-0123456789"), ConnectionKind.RECORDS, with(SECRET));
+    assertRejected(with(""), ConnectionKind.CONTROL, with(SECRET));
   }
 
   @Test
@@ -271,9 +273,9 @@ class AuthenticationTest {
   @Test
   void peers_negotiate_the_highest_common_protocol_version() throws IOException {
     for (HandshakeCredentials own : List.of(with(""), with(SECRET), node)) {
-      assertEquals(NODE, greet(speaking(1, 3, own), PortKind.DATA, speaking(2, 5, own)));
+      assertEquals(NODE, greet(speaking(1, 3, own), ConnectionKind.RECORDS, speaking(2, 5, own)));
       assertEquals(3, connection.protocolVersion());
-      assertEquals(NODE, greet(speaking(2, 7, own), PortKind.DATA, speaking(1, 4, own)));
+      assertEquals(NODE, greet(speaking(2, 7, own), ConnectionKind.RECORDS, speaking(1, 4, own)));
       assertEquals(4, connection.protocolVersion());
     }
   }
@@ -286,49 +288,50 @@ class AuthenticationTest {
 
     assertEquals(
         "closed: the other side speaks versions 3 to 4 of the protocol, and this side versions 1 to 2; upgrade Tidemark on this side",
-        greet(older, PortKind.CLIENT, newer));
-    assertThat(greet(newer, PortKind.CLIENT, older)).endsWith("upgrade Tidemark on the other side");
+        greet(older, ConnectionKind.CLIENT, newer));
+    assertThat(greet(newer, ConnectionKind.CLIENT, older))
+        .endsWith("upgrade Tidemark on the other side");
   }
 
   @Test
   void the_handshake_fails_if_the_server_lacks_the_secret_or_a_valid_certificate()
       throws IOException {
-    assertRejected(with(SECRET), PortKind.DATA, with(""));
-    assertRejected(client, PortKind.CLIENT, client);
-    assertRejected(client, PortKind.CLIENT, foreign);
+    assertRejected(with(SECRET), ConnectionKind.RECORDS, with(""));
+    assertRejected(client, ConnectionKind.CLIENT, client);
+    assertRejected(client, ConnectionKind.CLIENT, foreign);
   }
 
   @Test
   void without_authentication_a_client_is_anonymous() throws IOException {
-    assertEquals("ANONYMOUS", greet(with(""), PortKind.CLIENT, with("")));
+    assertEquals("ANONYMOUS", greet(with(""), ConnectionKind.CLIENT, with("")));
   }
 
   @Test
-  void the_data_and_liveness_ports_accept_only_trusted_node_certificates() throws IOException {
-    assertEquals(NODE, greet(node, PortKind.LIVENESS, node));
-    assertEquals("CN=alice", greet(client, PortKind.CLIENT, node));
-    assertRejected(claiming("127.0.0.2", client), PortKind.DATA, node);
-    assertRejected(client, PortKind.LIVENESS, node);
-    assertRejected(node, PortKind.DATA, client);
-    assertRejected(foreign, PortKind.DATA, node);
-    assertRejected(with(""), PortKind.DATA, node);
+  void the_port_for_nodes_accepts_only_trusted_node_certificates() throws IOException {
+    assertEquals(NODE, greet(node, ConnectionKind.CONTROL, node));
+    assertEquals("CN=alice", greet(client, ConnectionKind.CLIENT, node));
+    assertRejected(claiming("127.0.0.2", client), ConnectionKind.RECORDS, node);
+    assertRejected(client, ConnectionKind.CONTROL, node);
+    assertRejected(node, ConnectionKind.RECORDS, client);
+    assertRejected(foreign, ConnectionKind.RECORDS, node);
+    assertRejected(with(""), ConnectionKind.RECORDS, node);
   }
 
   @Test
   void a_certificate_that_does_not_match_the_nodes_address_is_accepted_by_nodes_but_not_by_clients()
       throws IOException {
-    for (PortKind port : List.of(PortKind.DATA, PortKind.LIVENESS)) {
+    for (ConnectionKind port : List.of(ConnectionKind.RECORDS, ConnectionKind.CONTROL)) {
       assertEquals(NODE, greet(frontEnd, port, node));
       assertEquals(NODE, greet(node, port, frontEnd));
     }
-    assertRejected(client, PortKind.CLIENT, frontEnd);
+    assertRejected(client, ConnectionKind.CLIENT, frontEnd);
   }
 
   @Test
   void node_certificates_must_match_their_hosts_if_artery_verifies_host_names() throws IOException {
-    assertEquals(NODE, greet(verifyingHosts, PortKind.DATA, verifyingHosts));
-    assertRejected(verifyingHosts, PortKind.DATA, frontEnd);
-    assertRejected(frontEnd, PortKind.DATA, verifyingHosts);
+    assertEquals(NODE, greet(verifyingHosts, ConnectionKind.RECORDS, verifyingHosts));
+    assertRejected(verifyingHosts, ConnectionKind.RECORDS, frontEnd);
+    assertRejected(frontEnd, ConnectionKind.RECORDS, verifyingHosts);
   }
 
   @Test
@@ -343,7 +346,7 @@ class AuthenticationTest {
   void frames_arrive_intact_and_in_order_during_tls_key_updates() throws Exception {
     long seed = Seeds.ofThisRun();
     Random random = new Random(seed);
-    greet(node, PortKind.DATA, node);
+    greet(node, ConnectionKind.RECORDS, node);
     List<ByteBuffer> sent = new ArrayList<>();
 
     for (int i = 0; i < 100; i++) {

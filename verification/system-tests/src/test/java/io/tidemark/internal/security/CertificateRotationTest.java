@@ -173,7 +173,7 @@ class CertificateRotationTest {
         var unknown = new ProtocolVersions(255, 255);
         var hello =
             new FrameFormat.Hello(
-                kind.toString(),
+                kind == PortKind.CLIENT ? "client" : "records",
                 /* from= */ "",
                 /* to= */ "",
                 /* nonce= */ "",

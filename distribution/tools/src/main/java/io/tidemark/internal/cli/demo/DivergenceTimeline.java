@@ -249,10 +249,7 @@ public final class DivergenceTimeline {
     }
   }
 
-  /**
-   * Returns the ports to block. They include Artery's, because replication falls back to it when
-   * there is no data connection.
-   */
+  /** Returns the ports to block, which are all that nodes use among each other. */
   private List<Integer> replicationPortsOf(int nodeId) {
     return List.of(nodes.portOf(nodeId, PortKind.DATA), nodes.arteryPortOf(nodeId));
   }

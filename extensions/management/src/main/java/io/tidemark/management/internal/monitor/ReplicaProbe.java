@@ -1,13 +1,10 @@
 package io.tidemark.management.internal.monitor;
 
 import akka.actor.typed.ActorSystem;
-import akka.actor.typed.javadsl.Adapter;
-import akka.pattern.Patterns;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.PartitionDescription;
-import io.tidemark.internal.dispatch.ForeignStages;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.wire.BrokerActorLookup;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage.Described;
 import io.tidemark.management.internal.status.ClusterView;
@@ -26,11 +23,11 @@ import java.util.concurrent.ConcurrentHashMap;
 final class ReplicaProbe {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
 
-  private final BrokerActorLookup brokers;
+  private final PeerConnections peers;
   private final Node node;
 
   ReplicaProbe(ActorSystem<?> system, Node node) {
-    this.brokers = new BrokerActorLookup(system);
+    this.peers = PeerConnections.get(system);
     this.node = node;
   }
 
@@ -56,11 +53,9 @@ final class ReplicaProbe {
   }
 
   private CompletableFuture<Described> describeReplica(String address, PartitionId partition) {
-    return ForeignStages.detachInline(
-            Patterns.askWithReplyTo(
-                brokers.selectBroker(address),
-                replyTo -> new BrokerMessage.DescribeReplica(partition, Adapter.toTyped(replyTo)),
-                TIMEOUT))
+    return peers
+        .<Described>ask(
+            address, replyTo -> new BrokerMessage.DescribeReplica(partition, replyTo), TIMEOUT)
         .thenApply(Described.class::cast)
         .toCompletableFuture();
   }

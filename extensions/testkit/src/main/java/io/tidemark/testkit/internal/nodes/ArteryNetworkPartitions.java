@@ -17,7 +17,7 @@ import scala.jdk.javaapi.FutureConverters;
 /**
  * Simulates network partitions between the actor systems that {@link InProcessNodes} runs in a
  * test's JVM. It uses the test mode of the Artery transport, which can drop all messages to and
- * from a given address. Tidemark's data connections then drop their messages too.
+ * from a given address. Tidemark's own connections then drop their messages too.
  */
 final class ArteryNetworkPartitions {
   /** The setting that must be enabled for Artery to drop messages. */

@@ -46,7 +46,7 @@ public final class InProcessNodes {
   private static final String HOST = "127.0.0.1";
   private static final String CLIENT_PORT_SETTING = "tidemark.ports.client";
   private static final List<String> OTHER_PORT_SETTINGS =
-      List.of("tidemark.ports.data", "tidemark.ports.liveness", "tidemark.kafka.port");
+      List.of("tidemark.ports.data", "tidemark.kafka.port");
   private static final long TIMEOUT_SECONDS = 60;
 
   /** A blocked link between two actor systems, with the lower ID first. */

@@ -6,13 +6,11 @@ import akka.actor.Identify;
 import akka.actor.typed.ActorRef;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
-import akka.actor.typed.javadsl.Adapter;
 import akka.pattern.Patterns;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.internal.channel.DataChannels;
+import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.wire.ActorSystemIdentity;
-import io.tidemark.internal.wire.BrokerActorLookup;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
@@ -22,45 +20,43 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Sends a client's requests to brokers over Akka's remoting and over the separate TCP connections
- * on which nodes exchange records. It is for actor systems that may access the nodes' remoting
- * ports, such as the nodes themselves. Other clients connect to a broker's client port with {@link
- * ClientPortTransport}.
+ * Sends a client's requests to brokers over the connections that nodes use among each other. It is
+ * for actor systems that may access the nodes' remoting ports, such as the nodes themselves. Other
+ * clients connect to a broker's client port with {@link ClientPortTransport}.
  */
 public final class ActorTransport implements BrokerTransport {
   private static final String NO_BROKER_MESSAGE =
       "no broker runs at %s; its node may be starting or stopping";
 
-  private final BrokerActorLookup brokers;
-  private final DataChannels channels;
+  private final PeerConnections peers;
 
   /** Runs the callbacks of an ask, so that the responding actor does not wait for them. */
   private final Executor responseExecutor;
 
   public ActorTransport(ActorSystem<?> system) {
     ActorSystemIdentity.get(system).resetClientCheck();
-    this.brokers = new BrokerActorLookup(system);
-    this.channels = DataChannels.get(system);
+    this.peers = PeerConnections.get(system);
     this.responseExecutor =
         system.dispatchers().lookup(DispatcherSelector.fromConfig("tidemark.blocking-dispatcher"));
   }
 
   @Override
   public void tell(String address, BrokerMessage message) {
-    brokers.tell(address, message);
+    peers.tell(address, message);
   }
 
   @Override
   public <T> CompletionStage<Object> ask(
       String address, Function<ActorRef<T>, BrokerMessage> createRequest, Duration timeout) {
-    ActorSelection broker = brokers.selectBroker(address);
     // Check for the broker before sending the request. In the other order, a broker that starts in
-    // between would look present although the request was lost.
-    CompletableFuture<Object> absence = failIfBrokerAbsent(broker, address, timeout);
-    CompletionStage<Object> response =
-        ForeignStages.detachInline(
-            Patterns.askWithReplyTo(
-                broker, replyTo -> createRequest.apply(Adapter.toTyped(replyTo)), timeout));
+    // between would look present although the request was lost. A request to another node waits
+    // for its connection instead.
+    CompletableFuture<Object> absence =
+        peers
+            .localBrokerAt(address)
+            .map(it -> failIfBrokerAbsent(it, address, timeout))
+            .orElseGet(CompletableFuture::new);
+    CompletionStage<T> response = peers.ask(address, createRequest, timeout);
     return CompletableFuture.anyOf(
         response
             .thenApplyAsync(ActorTransport::requireOwnCluster, responseExecutor)
@@ -81,7 +77,7 @@ public final class ActorTransport implements BrokerTransport {
 
   @Override
   public void tellReplica(String address, ReplicaMessage.Ask ask) {
-    channels.sendRequest(address, ask);
+    peers.sendRequest(address, ask);
   }
 
   /**

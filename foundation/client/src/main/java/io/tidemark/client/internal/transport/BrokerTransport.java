@@ -8,8 +8,8 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
 /**
- * Delivers a client's messages to the broker at a {@code host:port}, either over Akka's remoting or
- * through the broker's client port. Messages can be lost, so callers must retry.
+ * Delivers a client's messages to the broker at a {@code host:port}, either through its port for
+ * other nodes or through the broker's client port. Messages can be lost, so callers must retry.
  */
 public interface BrokerTransport {
   void tell(String address, BrokerMessage message);

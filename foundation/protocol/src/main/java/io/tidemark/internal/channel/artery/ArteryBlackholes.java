@@ -10,14 +10,15 @@ import java.lang.reflect.Field;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the data connections which links a test has blocked in Artery's test mode.
+ * Tells Tidemark's own connections which links a test has blocked in Artery's test mode.
  *
  * <p>Tidemark's test kit and Akka's multi-node test kit simulate a network partition with a
- * blackhole, which makes Artery drop the messages between two addresses. Records bypass Artery, so
- * they would still cross the partition unless the data connections dropped them too. Artery has no
- * API to query its blackholes, so this class reads a private field, but only in the test mode.
+ * blackhole, which makes Artery drop the messages between two addresses. Tidemark's messages bypass
+ * Artery, so they would still cross the partition unless its connections dropped them too. Artery
+ * has no API to query its blackholes, so this class reads a private field, but only in the test
+ * mode.
  *
- * <p>The data connections obey the direction of a blackhole. Artery itself does not: a blackhole
+ * <p>Tidemark's connections obey the direction of a blackhole. Artery itself does not: a blackhole
  * for sending also drops the messages from that address, and one for receiving drops nothing.
  */
 public final class ArteryBlackholes {
@@ -52,8 +53,8 @@ public final class ArteryBlackholes {
     } catch (ReflectiveOperationException | RuntimeException | LinkageError e) {
       throw new IllegalStateException(
           ("%s is on, but Tidemark cannot read Artery's blackholes in this actor system (Akka %s),"
-                  + " so records would cross simulated network partitions. Use Artery on a tested"
-                  + " version of Akka, or set tidemark.data-connections = off in this test.")
+                  + " so its messages would cross simulated network partitions. Use Artery on a tested"
+                  + " version of Akka, or disable the test mode.")
               .formatted(TEST_MODE, system.settings().config().getString("akka.version")),
           e);
     }

@@ -23,7 +23,6 @@ import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.extension.ExtensionIds;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.text.EscapingLogger;
-import io.tidemark.internal.wire.ArteryControlStream;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.HashMap;
@@ -149,7 +148,7 @@ public final class ArteryConnectionMonitor {
     long uid = process.isEmpty() ? StaleConnectionDetector.UNKNOWN_PROCESS : process.get().uid();
     boolean isReachable =
         system.hasExtension(Cluster$.MODULE$)
-            && ArteryControlStream.isReachableMember(context.getSystem(), peer);
+            && ReachableMembers.contains(context.getSystem(), peer);
     StaleConnectionDetector<OutgoingConnection> detector =
         detectors.computeIfAbsent(peer, it -> new StaleConnectionDetector<>());
     long now = System.nanoTime();

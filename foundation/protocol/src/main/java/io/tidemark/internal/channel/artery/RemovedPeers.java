@@ -9,18 +9,11 @@ import akka.remote.artery.AssociationState;
 import java.util.Optional;
 
 /**
- * Tells whether the last process at an address is known to be gone. Artery quarantines a process
- * that has shut down or was removed from the cluster, and lifts the quarantine as soon as a new
- * process introduces itself at that address. Messages to a quarantined address only cause failed
- * connection attempts, about which Akka warns again and again.
+ * Tells whether the last process at an address is known to be gone. Artery learns the UID of each
+ * process that introduces itself at an address.
  */
 public final class RemovedPeers {
   private RemovedPeers() {}
-
-  /** Returns whether Artery has quarantined the last process at the peer's address. */
-  public static boolean contains(ActorSystem<?> system, Address peer) {
-    return stateOf(system, peer).filter(AssociationState::isQuarantined).isPresent();
-  }
 
   /**
    * Returns whether another process has introduced itself at the peer's address, which proves that

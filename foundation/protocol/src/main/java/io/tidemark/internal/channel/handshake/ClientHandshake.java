@@ -37,23 +37,32 @@ public final class ClientHandshake implements FramedConnection.Handler {
       HandshakeCredentials credentials,
       ConnectionTarget target,
       Consumer<FramedConnection> onAuthenticated) {
-    boolean isClient = target.port() == PortKind.CLIENT;
+    boolean isClient = target.kind() == ConnectionKind.CLIENT;
     SecuritySettings.Login login = credentials.settings().login();
     this.connection = connection;
     this.credentials = credentials;
     this.target = target;
     this.identity = credentials.identity();
     this.onAuthenticated = onAuthenticated;
-    this.secret = isClient ? login.secret() : credentials.settings().secret();
+    this.secret = isClient ? login.secret() : secretOfNodes(credentials, target);
     this.hello =
         new FrameFormat.Hello(
-            target.port().toString(),
+            target.kind().toString(),
             isClient ? login.user() : credentials.selfAddress(),
             target.node(),
             secret.isEmpty() ? "" : SharedSecretProof.newNonce(),
             credentials.versions(),
-            identity.self());
+            target.kind() == ConnectionKind.CONTROL ? null : identity.self());
     connection.setProtocolVersion(credentials.versions().highest());
+  }
+
+  private static String secretOfNodes(HandshakeCredentials credentials, ConnectionTarget target) {
+    if (!credentials.usesPortTokens()) {
+      return credentials.settings().secret();
+    }
+    // Without a token, the attempt only shows whether the port is open. A value that a stranger
+    // could guess would let that stranger pose as the node.
+    return target.portToken().isEmpty() ? SharedSecretProof.newNonce() : target.portToken();
   }
 
   /**
@@ -68,7 +77,7 @@ public final class ClientHandshake implements FramedConnection.Handler {
     }
     if (tls != null) {
       String host = target.address().getHostString();
-      if (target.port() == PortKind.CLIENT) {
+      if (target.kind() == ConnectionKind.CLIENT) {
         MutualTls.checkHost(tls.session(), host);
       } else {
         credentials.requireCertificates().checkPeerNode(tls.session(), host, true);
@@ -84,9 +93,7 @@ public final class ClientHandshake implements FramedConnection.Handler {
       connection.setProtocolVersion(hello.versions().negotiate(FrameFormat.decodeVersions(body)));
     } else if (kind == FrameFormat.CHALLENGE && proof == null) {
       if (secret.isEmpty()) {
-        throw new IllegalArgumentException(
-            "the node wants a secret; set tidemark.security."
-                + (target.port() == PortKind.CLIENT ? "login" : "secret"));
+        throw new IllegalArgumentException("the node wants a secret; set tidemark.security.login");
       }
       proof = new SharedSecretProof(secret, hello, UTF_8.decode(body).toString());
       connection.send(FrameFormat.of(FrameFormat.RESPONSE, proof.compute(FrameFormat.RESPONSE)));
@@ -99,7 +106,7 @@ public final class ClientHandshake implements FramedConnection.Handler {
         // Otherwise an impostor could avoid proving the secret by sending no challenge.
         throw new IllegalArgumentException("the node has no secret, but this side has one");
       }
-      if (connection.admitPeer(peerIdentity, identity)) {
+      if (target.kind() == ConnectionKind.CONTROL || connection.admitPeer(peerIdentity, identity)) {
         onAuthenticated.accept(connection);
       }
     } else {

@@ -7,14 +7,13 @@ import java.util.OptionalInt;
 
 /**
  * The TCP ports that a node opens for Tidemark's own protocol, in addition to Akka's remoting port:
- * for records between nodes, for detecting a crashed process, and for clients outside of the
- * cluster. Each is configured below {@code tidemark.ports}.
+ * one for the other nodes, and one for clients outside of the cluster. Each is configured below
+ * {@code tidemark.ports}.
  */
 public enum PortKind {
-  /** Carries records between nodes. */
+  /** Carries all messages between nodes. */
   DATA,
-  /** Other nodes keep an idle connection to this port, to notice a crash of the process at once. */
-  LIVENESS,
+
   /** Serves Tidemark's clients outside of the cluster. */
   CLIENT;
 

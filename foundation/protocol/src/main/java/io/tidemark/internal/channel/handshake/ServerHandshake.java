@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Performs the handshake for the side that accepts one of Tidemark's own TCP connections. It agrees
  * on a protocol version and authenticates the peer by its TLS certificate or by a shared secret, if
- * either is configured. Nodes of other clusters are rejected. The result is a client's principal or
- * a node's address.
+ * either is configured. Otherwise a node has to prove that it knows this port's token. Nodes of
+ * other clusters get no connection for records. The result is a client's principal or a node's
+ * address.
  */
 public final class ServerHandshake implements FramedConnection.Handler {
   /** The principal of a client when the node does not authenticate, as in Kafka. */
@@ -62,6 +63,13 @@ public final class ServerHandshake implements FramedConnection.Handler {
     if (kind == FrameFormat.HELLO && proof == null) {
       handleHello(FrameFormat.decodeHello(body));
     } else if (kind == FrameFormat.RESPONSE && proof != null) {
+      if (port == PortKind.DATA
+          && credentials.usesPortTokens()
+          && !proof.matches(kind, body.duplicate())) {
+        // This is no fault. After each restart, the peers first try the previous process's token.
+        connection.close("the peer does not know this port's token");
+        return;
+      }
       proof.verify(kind, body);
       completeHandshake(proof.hello().from(), proof.compute(FrameFormat.WELCOME));
     } else {
@@ -76,20 +84,23 @@ public final class ServerHandshake implements FramedConnection.Handler {
   private void handleHello(FrameFormat.Hello hello) {
     // Check the intended receiver, because the caller may expect a node that used this port before.
     boolean isForOtherNode = !hello.to().isEmpty() && !hello.to().equals(credentials.selfAddress());
-    if (!hello.port().equals(port.toString()) || isForOtherNode) {
+    boolean isForThisPort =
+        ConnectionKind.named(hello.kind()).filter(it -> it.port() == port).isPresent();
+    if (!isForThisPort || isForOtherNode) {
       throw new IllegalArgumentException(
-          "the greeting is for the %s port of '%s'".formatted(hello.port(), hello.to()));
+          "the greeting is for a %s connection to '%s'".formatted(hello.kind(), hello.to()));
     }
     if (hello.versions().highest() > credentials.versions().highest()
         || hello.versions().highest() < credentials.versions().lowest()) {
       connection.send(FrameFormat.encodeVersions(credentials.versions()));
     }
     connection.setProtocolVersion(credentials.versions().negotiate(hello.versions()));
+    connection.setKind(hello.kind());
     peerIdentity = hello.identity();
     if (connection.tls() != null) {
       completeHandshake(authenticateByCertificate(hello, connection.tls().session()), new byte[0]);
-    } else if (credentials.settings().secret().isEmpty()) {
-      completeHandshake(port == PortKind.CLIENT ? ANONYMOUS : hello.from(), new byte[0]);
+    } else if (port == PortKind.CLIENT && credentials.settings().secret().isEmpty()) {
+      completeHandshake(ANONYMOUS, new byte[0]);
     } else {
       proof = new SharedSecretProof(secretOf(hello.from()), hello, SharedSecretProof.newNonce());
       connection.send(FrameFormat.of(FrameFormat.CHALLENGE, proof.challenge().getBytes(UTF_8)));
@@ -114,9 +125,10 @@ public final class ServerHandshake implements FramedConnection.Handler {
    * early rejection, so that nobody can find out which users exist.
    */
   private String secretOf(String peerName) {
-    return port == PortKind.CLIENT
-        ? credentials.settings().users().getOrDefault(peerName, SharedSecretProof.newNonce())
-        : credentials.settings().secret();
+    if (port == PortKind.CLIENT) {
+      return credentials.settings().users().getOrDefault(peerName, SharedSecretProof.newNonce());
+    }
+    return credentials.usesPortTokens() ? credentials.portToken() : credentials.settings().secret();
   }
 
   /**
@@ -127,7 +139,8 @@ public final class ServerHandshake implements FramedConnection.Handler {
   private void completeHandshake(String peerName, byte[] ownProof) {
     // Check the cluster identity only for nodes. A client does this check on its side, so that its
     // errors can give the reason.
-    if (port != PortKind.CLIENT && !connection.admitPeer(peerIdentity, credentials.identity())) {
+    if (connection.kind().equals(ConnectionKind.RECORDS.toString())
+        && !connection.admitPeer(peerIdentity, credentials.identity())) {
       return;
     }
     if (peerIdentity != null) {

@@ -51,12 +51,16 @@ record SharedSecretProof(String secret, FrameFormat.Hello hello, String challeng
    * @throws IllegalArgumentException if the peer has used another secret
    */
   void verify(byte frameKind, ByteBuffer receivedProof) {
-    if (!MessageDigest.isEqual(
-        compute(frameKind), FrameFormat.copyRemaining(receivedProof).array())) {
+    if (!matches(frameKind, receivedProof)) {
       throw new IllegalArgumentException(
           "the secret of '%s' differs between the two sides; check tidemark.security on both"
               .formatted(hello.from()));
     }
+  }
+
+  boolean matches(byte frameKind, ByteBuffer receivedProof) {
+    return MessageDigest.isEqual(
+        compute(frameKind), FrameFormat.copyRemaining(receivedProof).array());
   }
 
   @Override

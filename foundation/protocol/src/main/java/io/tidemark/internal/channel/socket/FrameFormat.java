@@ -8,6 +8,7 @@ import io.tidemark.internal.wire.DataMessageCodec;
 import io.tidemark.internal.wire.ReplicaMessage;
 import io.tidemark.internal.wire.ReplicaMessage.Data;
 import io.tidemark.internal.wire.WireSerializer;
+import java.nio.BufferOverflowException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
@@ -57,6 +58,12 @@ public final class FrameFormat {
    */
   public static final byte IDENTITY = 7;
 
+  /**
+   * A control message between nodes: the path of its recipient, which is empty for a request, the
+   * message's name, and its CBOR encoding.
+   */
+  public static final byte CONTROL = 8;
+
   public static final int LENGTH_BYTES = 4;
   private static final int MAGIC = 0x7469_6465;
 
@@ -82,7 +89,7 @@ public final class FrameFormat {
   /**
    * The content of the first frame of a handshake.
    *
-   * @param port the name of the {@code PortKind} that the sender expects
+   * @param kind the name of the {@code ConnectionKind} that the sender wants
    * @param from the address of the connecting node, or a client's user name
    * @param to the address of the expected node; empty for any node
    * @param nonce the sender's random challenge; empty without a shared secret
@@ -90,7 +97,7 @@ public final class FrameFormat {
    *     own
    */
   public record Hello(
-      String port,
+      String kind,
       String from,
       String to,
       String nonce,
@@ -106,8 +113,8 @@ public final class FrameFormat {
         HELLO,
         out -> {
           out.putInt(MAGIC).put((byte) hello.versions().highest());
-          for (String text : List.of(hello.port(), hello.from(), hello.to(), hello.nonce())) {
-            out.putInt(toUtf8(text).length).put(toUtf8(text));
+          for (String text : List.of(hello.kind(), hello.from(), hello.to(), hello.nonce())) {
+            writeString(out, text);
           }
           out.put((byte) hello.versions().lowest());
           if (hello.identity() != null) {
@@ -185,13 +192,24 @@ public final class FrameFormat {
 
   /**
    * Creates a frame from a small head, which the given function writes, and a tail, which is not
-   * copied.
-   *
-   * @throws java.nio.BufferOverflowException when the head is too large
+   * copied. The function is called again with a larger buffer if the head does not fit, as with the
+   * list of hundreds of aborted transactions in a fetch response.
    */
   public static Frame of(byte kind, Consumer<ByteBuffer> headWriter, ByteBuffer tail) {
-    ByteBuffer out = HEAD_BUFFER.get().clear().position(LENGTH_BYTES).put(kind);
-    headWriter.accept(out);
+    for (ByteBuffer out = HEAD_BUFFER.get(); ; out = ByteBuffer.allocate(4 * out.capacity())) {
+      try {
+        return of(kind, headWriter, tail, out);
+      } catch (BufferOverflowException e) {
+        if (out.capacity() >= SendLimits.MAX_BYTES) {
+          throw e;
+        }
+      }
+    }
+  }
+
+  private static Frame of(
+      byte kind, Consumer<ByteBuffer> headWriter, ByteBuffer tail, ByteBuffer out) {
+    headWriter.accept(out.clear().position(LENGTH_BYTES).put(kind));
     out.putInt(0, out.position() - LENGTH_BYTES + tail.remaining());
     return new Frame(copyRemaining(out.flip()), tail);
   }
@@ -206,11 +224,16 @@ public final class FrameFormat {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private static String readString(ByteBuffer in) {
+  public static void writeString(ByteBuffer out, String text) {
+    byte[] bytes = toUtf8(text);
+    out.putInt(bytes.length).put(bytes);
+  }
+
+  public static String readString(ByteBuffer in) {
     int length = in.getInt();
     if (length < 0 || length > in.remaining()) {
       throw new IllegalArgumentException(
-          "the greeting contains a text of " + length + " bytes, which is not allowed");
+          "a frame contains a text of " + length + " bytes, which is not allowed");
     }
     byte[] bytes = new byte[length];
     in.get(bytes);

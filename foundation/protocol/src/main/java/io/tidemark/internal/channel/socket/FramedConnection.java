@@ -114,6 +114,7 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private volatile boolean connectionRefused;
   private volatile boolean peerRejected;
   private volatile int protocolVersion;
+  private volatile String kind = "";
 
   /** The peer's cluster identity, or null if it has not presented one. */
   private volatile @Nullable NodeIdentity peerIdentity;
@@ -205,16 +206,6 @@ public final class FramedConnection implements SelectorLoop.Selectable {
     frameReader.setMaxFrameBytes(maxFrameBytes);
     handler = newHandler;
     servingLoop = newLoop;
-  }
-
-  /** Ends the handshake of a connection that is used only to detect a crash of the peer. */
-  public void keepIdle() {
-    open(
-        currentLoop(),
-        (kind, body) -> {
-          throw new IllegalArgumentException("this port accepts only pings");
-        },
-        /* maxFrameBytes= */ 1);
   }
 
   /** Registers the socket with another selector loop, for the same events as before. */
@@ -361,10 +352,10 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   }
 
   private void dispatchFrame(ByteBuffer frame) {
-    byte kind = frame.get();
-    boolean isPing = kind == FrameFormat.PING && servingLoop != null && !frame.hasRemaining();
+    byte frameKind = frame.get();
+    boolean isPing = frameKind == FrameFormat.PING && servingLoop != null && !frame.hasRemaining();
     if (!isPing && !closed.isDone()) {
-      currentHandler().handleFrame(kind, frame);
+      currentHandler().handleFrame(frameKind, frame);
     }
   }
 
@@ -497,6 +488,15 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   /** Returns whether this side has closed the connection because of the peer's cluster identity. */
   public boolean wasRejected() {
     return peerRejected;
+  }
+
+  public void setKind(String requestedKind) {
+    kind = requestedKind;
+  }
+
+  /** Returns the kind of connection that the peer has asked for, if this side has accepted it. */
+  public String kind() {
+    return kind;
   }
 
   public void setProtocolVersion(int agreedVersion) {

@@ -241,7 +241,7 @@ public final class ProducerCore {
             ? "the producer does not compress (tidemark.producer.compression)"
             : "it does not fit with %s either".formatted(settings.compression());
     return ("the record needs %s bytes, but the limit is %s, and %s; the limit follows from the topic's max-message-bytes, and from"
-            + " akka.remote.artery.advanced.maximum-frame-size on this client and the brokers")
+            + " tidemark.max-frame-size on this client and the brokers")
         .formatted(record.bytes, maxBatchBytes, compression);
   }
 

@@ -26,7 +26,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.ToLongFunction;
-import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
@@ -34,19 +33,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * Sets blackholes in Artery's test mode on one of two actor systems that have a data connection.
- */
-class DataChannelsBlackholeTest {
+/** Sets blackholes in Artery's test mode on one of two actor systems that have a connection. */
+class PeerConnectionsBlackholeTest {
   private static final PartitionId PARTITION = new PartitionId(new UUID(1, 2), 3);
   private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final Duration SILENCE = Duration.ofMillis(100);
 
-  /** Artery has no serializer for requests and replies, so only a data connection carries them. */
   private static final String SETTINGS =
       """
       akka.loglevel = OFF
-      akka.actor.serialization-bindings."io.tidemark.internal.wire.ReplicaMessage$Data" = none
       akka.remote.artery.canonical { hostname = "127.0.0.1", port = 0 }
       akka.remote.artery.advanced.test-mode = on
       """;
@@ -61,16 +56,7 @@ class DataChannelsBlackholeTest {
   static void start() {
     client = start("remote");
     server = start("remote");
-    DataChannels.get(server.system()).listen(request -> requests.getRef().tell(request));
-    DataChannels channels = DataChannels.get(client.system());
-    Awaitility.await("a data connection")
-        .pollInterval(Duration.ofMillis(10))
-        .atMost(TIMEOUT)
-        .until(
-            () -> {
-              channels.connect(serverAddress());
-              return channels.isConnectedTo(server.system().address());
-            });
+    PeerConnections.get(server.system()).listen(request -> requests.getRef().tell(request));
   }
 
   private static ActorTestKit start(String provider) {
@@ -128,7 +114,7 @@ class DataChannelsBlackholeTest {
     try {
       assertThatThrownBy(() -> ArteryBlackholes.of(withoutArtery.system()))
           .isInstanceOf(IllegalStateException.class)
-          .hasMessageContainingAll("test-mode is on", "set tidemark.data-connections = off");
+          .hasMessageContainingAll("test-mode is on", "disable the test mode");
     } finally {
       withoutArtery.shutdownTestKit();
     }
@@ -140,13 +126,14 @@ class DataChannelsBlackholeTest {
 
   private static void sendRequest(long id, TestProbe<Reply> replyTo) {
     ProduceRequest produce = new ProduceRequest(PARTITION, Acks.ALL, ByteBuffer.allocate(9));
-    DataChannels.get(client.system())
+    PeerConnections.get(client.system())
         .sendRequest(serverAddress(), new Ask(id, produce, replyTo.getRef()));
   }
 
   private static void sendReply(long id, Ask request) {
     ProduceResponse response = ProduceResponse.failed(ErrorCode.MESSAGE_TOO_LARGE, 1, 1, "");
-    DataChannels.get(server.system()).tell(request.replyTo(), new Reply(id, response));
+    PeerConnections.get(server.system())
+        .respond(new Ask(id, request.request(), request.replyTo()), response);
   }
 
   private static void assertArrivesUnless(boolean isDropped, TestProbe<?> probe) {
