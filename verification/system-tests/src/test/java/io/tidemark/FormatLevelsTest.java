@@ -4,7 +4,6 @@ import static java.util.stream.Collectors.toMap;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import akka.remote.PriorityMessage;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaField;
@@ -58,6 +57,11 @@ class FormatLevelsTest {
   /** Receives the lines that a release appends to {@link #FILE} to freeze its new levels. */
   private static final Path UNFROZEN_FILE = Path.of("target/unfrozen-levels.txt");
 
+  /**
+   * Matches messages that were never stored, and that no node with which this build can talk sends.
+   */
+  private static final String RETIRED_PARTS = "1 replica-located?[ .].*";
+
   private static final String ADVICE =
       """
       A format has changed, so a rolling upgrade could fail:
@@ -82,8 +86,6 @@ class FormatLevelsTest {
   private static final List<Class<?>> MESSAGES =
       CLASSES.stream()
           .filter(type -> !type.isInterface() && type.isAssignableTo(ControlMessage.class))
-          // Of this wrapper, only the content is sent.
-          .filter(type -> !type.isAssignableTo(PriorityMessage.class))
           .<Class<?>>map(JavaClass::reflect)
           .toList();
 
@@ -158,7 +160,9 @@ class FormatLevelsTest {
     List<Part> current = currentParts();
     List<Part> frozen = new ArrayList<>();
     for (Path file : List.of(STORED_FILE, FILE)) {
-      Files.readAllLines(file).forEach(line -> frozen.add(Part.parse(line)));
+      Files.readAllLines(file).stream()
+          .filter(line -> !line.matches(RETIRED_PARTS))
+          .forEach(line -> frozen.add(Part.parse(line)));
     }
     int level = highestLevel(frozen);
 

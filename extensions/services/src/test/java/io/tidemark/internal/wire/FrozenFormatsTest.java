@@ -35,6 +35,10 @@ import org.junit.jupiter.api.Test;
  */
 class FrozenFormatsTest {
   private static final Path FILE = Path.of("src/test/resources/formats/version-1.txt");
+
+  /** Messages that were never stored, and that no node with which this build can talk sends. */
+  private static final List<String> RETIRED_MESSAGES = List.of("replica-locate", "replica-located");
+
   private static ActorTestKit kit;
   private static Serialization serialization;
 
@@ -53,6 +57,7 @@ class FrozenFormatsTest {
     return switch (kind) {
       case "metadata" -> MetadataRecordCodec.decode(bytes);
       case "group" -> GroupRecordCodec.decode(bytes);
+      case "7216002" -> new WireSerializer(serialization.system()).fromBinary(bytes, manifest);
       default -> serialization.deserialize(bytes, Integer.parseInt(kind), manifest).get();
     };
   }
@@ -103,6 +108,9 @@ class FrozenFormatsTest {
     for (String line : lines) {
       String[] parts = line.split(" ", 4);
 
+      if (RETIRED_MESSAGES.contains(parts[1])) {
+        continue;
+      }
       Object found = read(parts[0], parts[1], HexFormat.of().parseHex(parts[2]));
 
       List<String> missing = fieldsIn(parts[3]);

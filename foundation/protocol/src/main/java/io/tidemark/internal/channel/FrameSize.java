@@ -34,7 +34,7 @@ public final class FrameSize {
     if (reader.getString(SETTING).equals("auto")) {
       // A cluster that has raised Artery's size may have stored batches of that size.
       return Math.clamp(
-          config.getBytes(ARTERY_SETTING), MIN_BYTES, SendLimits.MAX_BYTES_OF_LARGE_FRAMES);
+          config.getBytes(ARTERY_SETTING), DEFAULT_BYTES, SendLimits.MAX_BYTES_OF_LARGE_FRAMES);
     }
     return (int) reader.getBytes(SETTING, MIN_BYTES, SendLimits.MAX_BYTES_OF_LARGE_FRAMES);
   }

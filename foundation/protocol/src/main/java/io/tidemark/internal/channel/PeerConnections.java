@@ -66,7 +66,6 @@ public final class PeerConnections implements Extension {
   private final FrameBufferPool framePool;
   private final PeerMessageCodec codec;
   private final PeerInbox inbox;
-  private final ReleasedPeers releasedPeers;
   private final Map<Address, PeerDialer> peers = new ConcurrentHashMap<>();
 
   /** Caches the parsed address of each node's actor system by its {@code host:port}. */
@@ -90,7 +89,6 @@ public final class PeerConnections implements Extension {
             MemoryBudgetExtension.of(system).open(MemoryCategory.TAIL_CACHE, "spare frames"));
     this.codec = new PeerMessageCodec(system);
     this.inbox = new PeerInbox(system);
-    this.releasedPeers = new ReleasedPeers(system);
     if (selfAddress.hasLocalScope()) {
       this.shared = null;
       return;
@@ -128,7 +126,6 @@ public final class PeerConnections implements Extension {
    */
   public void listen(Consumer<Ask> replicas) {
     inbox.setReplicas(replicas);
-    releasedPeers.listen(replicas);
     bind().startAccepting(this::accept);
     PortLookup.serve(
         system, new PortLookup.Answer(port(), ConnectionsExtension.get(system).portToken()));
@@ -200,10 +197,6 @@ public final class PeerConnections implements Extension {
     }
     inbox.expectReply(node, request);
     PeerDialer peer = peerAt(node);
-    if (!peer.outbox().isConnected(ConnectionKind.CONTROL)
-        && releasedPeers.trySend(node, request)) {
-      return true;
-    }
     PeerOutbox.Result result =
         peer.outbox().sendOrQueue(codec.encode(null, request), System::nanoTime);
     if (result == PeerOutbox.Result.QUEUED) {
@@ -235,14 +228,7 @@ public final class PeerConnections implements Extension {
       return true;
     }
     PeerDialer peer = peers.get(node);
-    PeerOutbox.Result result =
-        peer == null
-            ? PeerOutbox.Result.DISCONNECTED
-            : peer.outbox().send(codec.encode(requester, message));
-    if (result == PeerOutbox.Result.DISCONNECTED) {
-      releasedPeers.reply(requester.unsafeUpcast(), message);
-    }
-    return hadRoom(node, result);
+    return peer == null || hadRoom(node, peer.outbox().send(codec.encode(requester, message)));
   }
 
   private boolean hadRoom(Address node, PeerOutbox.Result result) {
@@ -283,8 +269,7 @@ public final class PeerConnections implements Extension {
   /** Returns whether a control connection to the node is open, whichever side has opened it. */
   public boolean isConnectedTo(String address) {
     PeerDialer peer = peers.get(parseAddress(address));
-    return (peer != null && peer.outbox().isConnected(ConnectionKind.CONTROL))
-        || releasedPeers.hasAnswered(parseAddress(address));
+    return peer != null && peer.outbox().isConnected(ConnectionKind.CONTROL);
   }
 
   /** Returns the last known port of another node, or 0 if that node has not told its port. */

@@ -74,7 +74,7 @@ final class PeerMessageCodec {
                   head, recipient == null ? "" : resolver.toSerializationFormat(recipient));
               FrameFormat.writeString(head, serializer.manifest(message));
             },
-            ByteBuffer.wrap(serializer.encode(message, /* mayCompress= */ false)));
+            ByteBuffer.wrap(serializer.toBinary(message)));
     boolean hasRecords = message instanceof BrokerMessage.RangeFetched;
     return new PeerOutbox.Message(
         hasRecords ? ConnectionKind.RECORDS : ConnectionKind.CONTROL,

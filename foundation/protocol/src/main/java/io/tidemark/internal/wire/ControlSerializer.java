@@ -23,15 +23,9 @@ import io.tidemark.internal.protocol.codec.JacksonVersion;
 import io.tidemark.internal.security.RateLimitedLogger;
 import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.internal.wire.ReplicaMessage.Ask;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.NotSerializableException;
-import java.io.OutputStream;
 import java.nio.ByteBuffer;
-import java.util.zip.DeflaterOutputStream;
-import java.util.zip.InflaterInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,8 +36,8 @@ import org.jspecify.annotations.Nullable;
  * receiving serializer can drop messages from other clusters. The controller quorum's messages
  * carry the identity as a field, and the quorum checks it itself.
  *
- * <p>A few messages grow with the cluster, such as the description of a large topic. A message that
- * would not fit into the smallest allowed frame is compressed, because Artery would drop it.
+ * <p>Tidemark's own connections call it directly. A module that sends a control message through
+ * Akka's remoting has to bind that message's class to it.
  *
  * <p>It does not use Akka's Jackson serializer. That one needs Jackson's Scala module, which only
  * works with one minor version of Jackson, and applications may use another one.
@@ -53,15 +47,6 @@ public final class ControlSerializer extends SerializerWithStringManifest {
 
   /** Marks a message that starts with the sender's identity. No CBOR item begins with this byte. */
   private static final byte IDENTITY_MARKER = (byte) 0xff;
-
-  /** Marks a body that is compressed with Deflate. CBOR does not use this byte either. */
-  private static final byte COMPRESSED_MARKER = (byte) 0xfe;
-
-  private static final int MAX_UNCOMPRESSED_BYTES =
-      WireSerializer.MIN_FRAME_BYTES - WireSerializer.OVERHEAD_BYTES;
-
-  /** The largest body that is compressed, which limits what a receiver may have to inflate. */
-  private static final int MAX_INFLATED_BYTES = 2 << 20;
 
   private record Encoded(String manifest, byte[] bytes) {}
 
@@ -155,19 +140,13 @@ public final class ControlSerializer extends SerializerWithStringManifest {
 
   @Override
   public String manifest(Object message) {
-    return registry.nameOf(ArteryControlStream.unwrap(message).getClass());
+    return registry.nameOf(message.getClass());
   }
 
   @Override
-  public byte[] toBinary(Object sent) {
-    return encode(ArteryControlStream.unwrap(sent), /* mayCompress= */ true);
-  }
-
-  /** Encodes a message. Only a message for Akka's remoting may be compressed. */
-  public byte[] encode(Object message, boolean mayCompress) {
+  public byte[] toBinary(Object message) {
     try {
-      byte[] plain = mapper.writeValueAsBytes(message);
-      byte[] body = mayCompress ? compressIfLarge(plain) : plain;
+      byte[] body = mapper.writeValueAsBytes(message);
       NodeIdentity self = identity.self();
       if (message instanceof ReplicaMessage.FromQuorumMember || self.equals(NodeIdentity.UNKNOWN)) {
         return body;
@@ -180,28 +159,6 @@ public final class ControlSerializer extends SerializerWithStringManifest {
           .array();
     } catch (IOException e) {
       throw new IllegalArgumentException("cannot write " + message, e);
-    }
-  }
-
-  private static byte[] compressIfLarge(byte[] body) throws IOException {
-    if (body.length <= MAX_UNCOMPRESSED_BYTES || body.length > MAX_INFLATED_BYTES) {
-      return body;
-    }
-    ByteArrayOutputStream compressed = new ByteArrayOutputStream();
-    compressed.write(COMPRESSED_MARKER);
-    try (OutputStream out = new DeflaterOutputStream(compressed)) {
-      out.write(body);
-    }
-    return compressed.size() < body.length ? compressed.toByteArray() : body;
-  }
-
-  private Object readBody(byte[] bytes, int start, Class<?> type) throws IOException {
-    if (start == bytes.length || bytes[start] != COMPRESSED_MARKER) {
-      return mapper.readValue(bytes, start, bytes.length - start, type);
-    }
-    try (InputStream in =
-        new InflaterInputStream(new ByteArrayInputStream(bytes, start + 1, bytes.length))) {
-      return mapper.readValue(in.readNBytes(MAX_INFLATED_BYTES), type);
     }
   }
 
@@ -227,7 +184,7 @@ public final class ControlSerializer extends SerializerWithStringManifest {
       }
     }
     try {
-      return readBody(bytes, in.position(), type);
+      return mapper.readValue(bytes, in.position(), in.remaining(), type);
     } catch (IOException e) {
       throw notSerializable(manifest + " is unreadable: " + e.getMessage(), e);
     }

@@ -37,22 +37,6 @@ public sealed interface ReplicaMessage {
   /** The response to an {@link Ask}. */
   record Reply(long requestId, ReplicaResponse response) implements Data {}
 
-  /**
-   * Asks a node for the actor and the data port through which requests reach all of its replicas.
-   */
-  @ControlMessage.Name("replica-locate")
-  record Locate(ActorRef<Located> replyTo) implements ReplicaMessage, ControlMessage {}
-
-  /**
-   * Tells the sender of a {@link Locate} how to reach this node's replicas.
-   *
-   * @param replicas passes each {@link Ask} on to the node's replica of its partition
-   * @param dataPort the node's port for data connections; 0 for none
-   */
-  @ControlMessage.Name("replica-located")
-  record Located(ActorRef<ReplicaMessage> replicas, int dataPort)
-      implements ReplicaMessage, ControlMessage {}
-
   @ControlMessage.Name("replica-describe")
   record Describe(ActorRef<Described> replyTo) implements ReplicaMessage, ControlMessage {}
 

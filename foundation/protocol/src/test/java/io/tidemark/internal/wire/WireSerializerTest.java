@@ -33,7 +33,6 @@ import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import java.nio.ByteBuffer;
-import java.nio.ByteOrder;
 import java.util.List;
 import java.util.UUID;
 import java.util.stream.Stream;
@@ -187,20 +186,6 @@ class WireSerializerTest {
     byte[] bytes = serializer.toBinary(message);
 
     assertEquals(message, serializer.fromBinary(bytes, serializer.manifest(message)));
-  }
-
-  @ParameterizedTest
-  @MethodSource("messages")
-  void serializing_into_a_little_endian_buffer_gives_the_same_bytes_and_keeps_the_byte_order(
-      ReplicaMessage.Data message) {
-    ByteBuffer lent = ByteBuffer.allocate(4_096).order(ByteOrder.LITTLE_ENDIAN);
-
-    serializer.toBinary(message, lent);
-    lent.flip();
-
-    assertEquals(ByteOrder.LITTLE_ENDIAN, lent.order());
-    assertEquals(ByteBuffer.wrap(serializer.toBinary(message)), lent.duplicate());
-    assertEquals(message, serializer.fromBinary(lent, serializer.manifest(message)));
   }
 
   @ParameterizedTest

@@ -242,9 +242,7 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       case ReplicaMessage.Local _,
           ReplicaMessage.FromQuorumMember _,
           ReplicaMessage.ControllerAsk _,
-          ReplicaMessage.LogEndDescribed _,
-          ReplicaMessage.Locate _,
-          ReplicaMessage.Located _ ->
+          ReplicaMessage.LogEndDescribed _ ->
           Behaviors.unhandled();
     };
   }

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import akka.actor.AbstractActor;
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
-import akka.actor.ExtendedActorSystem;
 import akka.dispatch.Envelope;
 import akka.dispatch.MailboxType;
 import akka.dispatch.MessageQueue;
@@ -15,10 +14,6 @@ import akka.event.Logging;
 import akka.io.Tcp;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
-import java.io.IOException;
-import java.net.InetAddress;
-import java.net.ServerSocket;
-import java.net.Socket;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -28,11 +23,11 @@ import org.junit.jupiter.api.Test;
 import scala.Option;
 
 /**
- * Checks the timeouts and backoffs that {@code tidemark-node.conf} changes in Akka. They apply to
- * any actor system, so the tests start no node.
+ * Checks the timeouts that {@code tidemark-node.conf} changes in Akka. They apply to any actor
+ * system, so the tests start no node.
  */
 @Tag("long")
-class SlowStartAndReconnectTest {
+class SlowStartTest {
   private static final String SETTINGS =
       """
       include required(classpath("tidemark-node.conf"))
@@ -122,38 +117,5 @@ class SlowStartAndReconnectTest {
     start(SETTINGS + slowBind.formatted(SlowBindMailbox.class.getName()));
 
     assertThat(system.whenTerminated().isCompleted()).isFalse();
-  }
-
-  /**
-   * With Akka's backoff, the three streams need more than a minute for these attempts. With a
-   * shorter backoff but Akka's limit of restarts, the actor system terminates before the last one.
-   */
-  @Test
-  void artery_keeps_reconnecting_quickly_to_a_peer_that_resets_its_connections()
-      throws IOException {
-    start(
-        SETTINGS
-            + """
-            akka.remote.artery.large-message-destinations = ["/user/large"]
-            akka.remote.artery.advanced.compression { actor-refs.max = off, manifests.max = off }
-            """);
-    try (ServerSocket peer = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
-      peer.setSoTimeout(30_000);
-      var provider = ((ExtendedActorSystem) system).provider();
-      String user = "akka://shop@127.0.0.1:%s/user/".formatted(peer.getLocalPort());
-      long startNanos = System.nanoTime();
-
-      for (int attempt = 0; attempt < 60; attempt++) {
-        provider.resolveActorRef(user + "small").tell("message", ActorRef.noSender());
-        provider.resolveActorRef(user + "large").tell("message", ActorRef.noSender());
-        try (Socket connection = peer.accept()) {
-          connection.setSoLinger(true, 0);
-        }
-      }
-
-      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
-          .isLessThan(Duration.ofSeconds(45));
-      assertThat(system.whenTerminated().isCompleted()).isFalse();
-    }
   }
 }
