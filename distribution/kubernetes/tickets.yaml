@@ -153,7 +153,7 @@ spec:
   podSelector:
     matchLabels: {app: tickets}
   ingress:
-    # The nodes reach each other on all ports, some of which Tidemark picks at each start.
+    # The nodes reach each other on Akka's port, and on a port that Tidemark picks at each start.
     - from:
         - podSelector:
             matchLabels: {app: tickets}
