@@ -131,6 +131,12 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
   private String upgradeFrom;
 
   @Option(
+      names = "--upgrade-through",
+      paramLabel = "CLASSPATH",
+      description = "With --upgrade-from: passes through this build on the way in both directions.")
+  private String upgradeThrough;
+
+  @Option(
       names = "--core-only",
       description =
           "Gives the nodes only the core and tidemark-node.conf, and fails if any node exits by"
@@ -151,6 +157,8 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
         cluster.security() == ClusterSecurity.Mode.NONE, "the workloads need --security none");
     cluster.require(
         !isCoreOnly || upgradeFrom == null, "--core-only cannot be combined with --upgrade-from");
+    cluster.require(
+        upgradeThrough == null || upgradeFrom != null, "--upgrade-through needs --upgrade-from");
     workloads =
         cluster.choose(
             "--loads",
@@ -166,7 +174,7 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
             chosenKinds(),
             recoverySeconds,
             plantsViolations,
-            upgradeFrom == null ? null : new RollingUpgrade(upgradeFrom),
+            upgradeFrom == null ? null : new RollingUpgrade(upgradeFrom, upgradeThrough),
             isCoreOnly);
     output =
         Files.createDirectories(

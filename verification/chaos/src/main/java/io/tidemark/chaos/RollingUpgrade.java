@@ -18,10 +18,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
-import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
-import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -31,7 +31,8 @@ import java.util.stream.Stream;
 /**
  * Tests compatibility with an older Tidemark build, for {@code bin/tidemark chaos --upgrade-from}.
  * While clients keep working, it restarts one node at a time to upgrade the cluster, roll it back,
- * and upgrade it again.
+ * and upgrade it again. If the two builds cannot talk to each other, each of these passes through
+ * an intermediate build that can talk to both.
  *
  * <p>If this build supports a higher feature level (the cluster-wide version that enables new
  * formats and requests), the test then raises that level and checks that the older build can no
@@ -48,8 +49,20 @@ public final class RollingUpgrade {
     boolean await() throws Exception;
   }
 
+  private enum Build {
+    OLDER,
+    INTERMEDIATE,
+    NEWER;
+
+    @Override
+    public String toString() {
+      return name().toLowerCase(Locale.ROOT);
+    }
+  }
+
   private final String olderClassPath;
-  private final Set<Integer> upgradedNodes = new HashSet<>();
+  private final String intermediateClassPath;
+  private final Map<Integer, Build> buildsByNode = new TreeMap<>();
   private ProcessCluster cluster;
   private NodeProcesses nodes;
   private Recovery recovery;
@@ -60,8 +73,10 @@ public final class RollingUpgrade {
    * Creates a test in which all nodes begin with the older build.
    *
    * @param olderClassPath the older build's class path, including its command line and benchmarks
+   * @param intermediateClassPath the same for the intermediate build, or null if none is needed
    */
-  public RollingUpgrade(String olderClassPath) {
+  public RollingUpgrade(String olderClassPath, String intermediateClassPath) {
+    this.intermediateClassPath = intermediateClassPath;
     this.olderClassPath = olderClassPath;
   }
 
@@ -70,7 +85,15 @@ public final class RollingUpgrade {
    * default, because Java uses the last {@code -cp} option.
    */
   List<String> jvmOptions(int id) {
-    return upgradedNodes.contains(id) ? List.of() : List.of("-cp", olderClassPath);
+    return switch (buildOf(id)) {
+      case OLDER -> List.of("-cp", olderClassPath);
+      case INTERMEDIATE -> List.of("-cp", intermediateClassPath);
+      case NEWER -> List.of();
+    };
+  }
+
+  private Build buildOf(int id) {
+    return buildsByNode.getOrDefault(id, Build.OLDER);
   }
 
   /**
@@ -91,9 +114,12 @@ public final class RollingUpgrade {
     report = reporter;
     oldLevel = await(admin().raiseFeatureLevel());
     report.accept("the older build runs at feature level " + oldLevel);
-    restartAllNodes(true);
-    restartAllNodes(false);
-    restartAllNodes(true);
+    for (Build build : List.of(Build.NEWER, Build.OLDER, Build.NEWER)) {
+      if (intermediateClassPath != null) {
+        restartAllNodes(Build.INTERMEDIATE);
+      }
+      restartAllNodes(build);
+    }
     if (BuildVersion.CURRENT.maxLevel() > oldLevel) {
       raiseFeatureLevel();
       checkOlderBuildIsRejected(nemesis);
@@ -109,10 +135,10 @@ public final class RollingUpgrade {
   }
 
   /**
-   * Restarts all nodes with the other build. The active controller goes last, so that each build
-   * gets to control brokers of the other build.
+   * Restarts all nodes with another build. The active controller goes last, so that each build gets
+   * to control brokers of the other build.
    */
-  private void restartAllNodes(boolean useNewerBuild) throws Exception {
+  private void restartAllNodes(Build build) throws Exception {
     List<Integer> remainingNodes =
         new ArrayList<>(IntStream.rangeClosed(1, nodes.count()).boxed().toList());
     while (!remainingNodes.isEmpty()) {
@@ -120,52 +146,42 @@ public final class RollingUpgrade {
       Integer id =
           remainingNodes.stream().filter(it -> it != controller).findFirst().orElse(controller);
       remainingNodes.remove(id);
-      restart(id, useNewerBuild);
+      restart(id, build);
       // On a busy host, the first node may win an election as soon as it has started.
       for (int i = 0;
           remainingNodes.size() == nodes.count() - 1 && awaitControllerId() == id;
           i++) {
         require(i < 3, "node " + id + " became the controller after each start");
-        restart(id, useNewerBuild);
+        restart(id, build);
       }
-      report.accept(
-          "the controller runs the %s build; nodes %s run the newer one"
-              .formatted(
-                  upgradedNodes.contains(awaitControllerId()) ? "newer" : "older", upgradedNodes));
+      report.accept("the controller runs the %s build".formatted(buildOf(awaitControllerId())));
       checkFeatureLevelIsEnforced();
     }
   }
 
-  private void restart(int id, boolean useNewerBuild) throws Exception {
-    stopAndSelectBuild(id, useNewerBuild);
+  private void restart(int id, Build build) throws Exception {
+    stopAndSelectBuild(id, build);
     require(recovery.await(), "the cluster has not recovered from the restart of node " + id);
   }
 
-  private void stopAndSelectBuild(int id, boolean useNewerBuild) throws InterruptedException {
-    report.accept(
-        "node %s changes to the %s build".formatted(id, useNewerBuild ? "newer" : "older"));
+  private void stopAndSelectBuild(int id, Build build) throws InterruptedException {
+    report.accept("node %s changes to the %s build".formatted(id, build));
     nodes.stop(id);
-    selectBuild(id, useNewerBuild);
-  }
-
-  private void selectBuild(int id, boolean useNewerBuild) {
-    if (useNewerBuild) {
-      upgradedNodes.add(id);
-    } else {
-      upgradedNodes.remove(id);
-    }
+    buildsByNode.put(id, build);
   }
 
   /**
    * Checks that the cluster rejects a request that needs a higher feature level, and does not raise
-   * the level while the nodes run different builds.
+   * the level while some nodes still run the older build.
    */
   private void checkFeatureLevelIsEnforced() throws Exception {
     // UpgradeTest assigns this request to the level that it adds to a copy of the sources.
     if (RequiredFeatureLevel.of(ControllerRequest.AlterSettings.pauseMoves(true)) > oldLevel) {
       requireUnsupportedVersion(admin().pauseMoves());
     }
-    boolean isMixed = !upgradedNodes.isEmpty() && upgradedNodes.size() < nodes.count();
+    long olderNodes =
+        IntStream.rangeClosed(1, nodes.count()).filter(id -> buildOf(id) == Build.OLDER).count();
+    boolean isMixed = olderNodes > 0 && olderNodes < nodes.count();
     if (isMixed && BuildVersion.CURRENT.maxLevel() > oldLevel) {
       requireUnsupportedVersion(admin().raiseFeatureLevel());
     }
@@ -201,23 +217,25 @@ public final class RollingUpgrade {
 
   /**
    * Checks that the older build exits both on its upgraded data directory and, with an empty
-   * directory, when it contacts the cluster.
+   * directory, when it contacts the cluster, provided that it can talk to the newer build.
    */
   private void checkOlderBuildIsRejected(Nemesis nemesis) throws Exception {
     Path data = nodes.dataDirectoryOf(1);
-    stopAndSelectBuild(1, false);
+    stopAndSelectBuild(1, Build.OLDER);
     Map<Path, String> filesBefore = readFileSizesAndTimes(data);
     requireStartRejected(1, "the storage directory");
     require(
         filesBefore.equals(readFileSizesAndTimes(data)),
         "the refused build has changed files in " + data);
 
-    Path movedData = Files.move(data, data.resolveSibling("data-aside"));
-    requireStartRejected(1, "the cluster");
-    TemporaryDirectories.delete(data);
-    Files.move(movedData, data);
+    if (intermediateClassPath == null) {
+      Path movedData = Files.move(data, data.resolveSibling("data-aside"));
+      requireStartRejected(1, "the cluster");
+      TemporaryDirectories.delete(data);
+      Files.move(movedData, data);
+    }
     nemesis.ignoreShutdown(1);
-    selectBuild(1, true);
+    buildsByNode.put(1, Build.NEWER);
     require(recovery.await(), "the cluster has not recovered after the refusals");
   }
 
