@@ -33,7 +33,7 @@ class DocExamplesTest {
     "reference/node.md, OperatingExamplesTest, 3",
     "how-to/producing.md, ProducingExamplesTest, 8",
     "how-to/json.md, Jackson3Test, 1",
-    "how-to/transactions.md, TransactionsExamplesTest, 2",
+    "transactions.md, TransactionsExamplesTest, 2",
     "how-to/state-machines.md, StateMachinesExamplesTest, 6",
     "how-to/recipes.md, StateMachinesExamplesTest, 4",
     "how-to/schema-evolution.md, ChangeExamplesTest, 2",

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The examples of docs/how-to/transactions.md, and what it promises, on three nodes. */
+/** The examples of docs/transactions.md, and what it promises, on three nodes. */
 class TransactionsExamplesTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.threeNodes();
 
