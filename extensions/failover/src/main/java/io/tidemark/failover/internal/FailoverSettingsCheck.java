@@ -147,7 +147,7 @@ final class FailoverSettingsCheck implements SettingsCheck {
         if (pathElements.size() >= parentPath.size()
             && !checksLease(config, lookUpDeployment(deployer, pathElements).mailbox())) {
           warnings.add(
-              "The actors at %s have a mailbox that does not check the lease, so they can run on two nodes at once. See \"Custom dispatchers and mailboxes\" in docs/how-to/failover.md"
+              "The actors at %s have a mailbox that does not check the lease, so they can run on two nodes at once. See \"Custom dispatchers and mailboxes\" in docs/failover.md"
                   .formatted(path));
         }
       } else if (path.matches("/sharding/[^/]+Coordinator(/.*)?")) {
