@@ -24,7 +24,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The examples of docs/how-to/schema-evolution.md. */
+/** The examples of docs/stored-classes.md#schema-evolution. */
 class ChangeExamplesTest {
   record Pay(int amount) implements Command<Object, Done> {}
 

@@ -36,8 +36,8 @@ class DocExamplesTest {
     "transactions.md, TransactionsExamplesTest, 2",
     "how-to/state-machines.md, StateMachinesExamplesTest, 6",
     "how-to/recipes.md, StateMachinesExamplesTest, 4",
-    "how-to/schema-evolution.md, ChangeExamplesTest, 2",
-    "how-to/serialization.md, SerializationExamplesTest, 2",
+    "stored-classes.md#schema-evolution, ChangeExamplesTest, 2",
+    "stored-classes.md, SerializationExamplesTest, 2",
     "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest"
         + " ThreeNodesTest, 3"
   })

@@ -13,7 +13,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The examples of docs/how-to/serialization.md. */
+/** The examples of docs/stored-classes.md. */
 class SerializationExamplesTest {
   private static final ObjectMapper MAPPER = new ObjectMapper();
 
