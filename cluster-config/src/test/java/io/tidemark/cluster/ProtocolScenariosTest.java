@@ -13,20 +13,24 @@ import java.util.TreeSet;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** The two pages of the specification and the tests agree on which scenarios there are. */
+/**
+ * Checks that each numbered scenario has both a description and a test. A scenario of replication
+ * is described in a test's comment, and a scenario of the services on their page.
+ */
 class ProtocolScenariosTest {
-  private static final Pattern IN_DOCUMENT = Pattern.compile("(?m)^- \\*\\*([stm]\\d\\d) ");
+  private static final Pattern IN_DOCUMENT = Pattern.compile("(?m)^- \\*\\*([tm]\\d\\d) ");
+  private static final Pattern IN_COMMENT = Pattern.compile("\\* Scenario (s\\d\\d): ");
   private static final Pattern IN_TEST = Pattern.compile("\\bvoid\\s+([stm]\\d\\d)_\\w+\\(");
 
   @Test
   void every_scenario_has_a_test_and_every_numbered_test_has_a_scenario() throws IOException {
     SortedSet<String> scenarios = new TreeSet<>();
-    numbers(IN_DOCUMENT, ProjectTree.path("docs/internals/protocol.md"), scenarios);
     numbers(IN_DOCUMENT, ProjectTree.path("docs/internals/services.md"), scenarios);
 
     SortedSet<String> tested = new TreeSet<>();
     for (Map.Entry<String, Path> source : DocNamesTest.sources().entrySet()) {
       if (source.getKey().endsWith("Test.java")) {
+        numbers(IN_COMMENT, source.getValue(), scenarios);
         numbers(IN_TEST, source.getValue(), tested);
       }
     }

@@ -224,6 +224,10 @@ class BrokerCoreTest {
         .toList();
   }
 
+  /**
+   * Scenario s38: a failed append. A failed write stops only the affected replica, which the broker
+   * reports to the controller without registering again.
+   */
   @Test
   void s38_one_failed_log_is_reported_at_once_and_the_broker_keeps_its_incarnation() {
     handle(

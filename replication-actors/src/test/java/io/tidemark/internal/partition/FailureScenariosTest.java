@@ -35,6 +35,10 @@ class FailureScenariosTest {
     }
   }
 
+  /**
+   * Scenario s51: a crash after a truncation. If a power loss undoes a truncation, the follower
+   * repeats it, and if the truncation survives, no epoch remains beyond the end of the log.
+   */
   @Test
   void s51_a_truncation_undone_by_a_power_loss_is_repeated() {
     a.inEpoch(0).withBatchUpTo(4).inEpoch(2).withBatchUpTo(6);

@@ -55,6 +55,10 @@ class FetchScenariosTest {
     return response.requestId();
   }
 
+  /**
+   * Scenario s11: a diverging fetch. A fetch from a diverging log acknowledges nothing, because the
+   * follower has different records at those offsets.
+   */
   @Test
   void s11_a_diverging_fetch_does_not_advance_the_high_watermark() {
     scenario.pauseController();
@@ -71,6 +75,11 @@ class FetchScenariosTest {
     assertEquals(10, a.highWatermark());
   }
 
+  /**
+   * Scenario s12: the high watermark of a diverging answer. A follower that is told to truncate
+   * ignores the high watermark in that answer, which could otherwise mark the wrong records as
+   * committed.
+   */
   @Test
   void s12_a_follower_ignores_the_high_watermark_of_a_diverging_response() {
     a.inEpoch(0).withBatchUpTo(7).inEpoch(1).withBatch("x", "y", "z");
@@ -87,6 +96,10 @@ class FetchScenariosTest {
     assertEquals(5, b.highWatermark());
   }
 
+  /**
+   * Scenario s13: a leader is demoted while it answers. If an answer contains batches of a newer
+   * epoch than the follower knows, the follower appends only the batches before them.
+   */
   @Test
   void s13_a_follower_does_not_append_batches_of_a_newer_leader_epoch_than_it_knows() {
     b.inEpoch(1).withBatchUpTo(5);
@@ -104,6 +117,10 @@ class FetchScenariosTest {
     assertTrue(b.warnings.get(0).contains("epoch 2"), b.warnings.toString());
   }
 
+  /**
+   * Scenario s14: a late answer after a promotion. A replica that has become the leader drops the
+   * answer to its last fetch, or, if it is already writing those records, finishes before it leads.
+   */
   @Test
   void s14_a_fetch_response_that_arrives_after_the_promotion_to_leader_is_dropped() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
@@ -186,6 +203,10 @@ class FetchScenariosTest {
         b.epochs());
   }
 
+  /**
+   * Scenario s15: repeated and reordered answers. A follower applies a duplicated answer only once,
+   * and ignores the answer to an older fetch.
+   */
   @Test
   void s15_a_duplicated_fetch_response_is_applied_once() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);
@@ -226,6 +247,10 @@ class FetchScenariosTest {
     assertEquals(a.log(), b.log());
   }
 
+  /**
+   * Scenario s16: an old fetch. A delayed fetch does not lower the high watermark, and a fetch from
+   * before the follower's restart is rejected.
+   */
   @Test
   void s16_a_delayed_fetch_does_not_lower_the_high_watermark() {
     a.inEpoch(0).withBatchUpTo(12);
@@ -260,6 +285,10 @@ class FetchScenariosTest {
     assertEquals(4, a.highWatermark());
   }
 
+  /**
+   * Scenario s17: a high watermark outside the log. Recovery clamps a stored high watermark to the
+   * range between the log start offset and the log end offset.
+   */
   @Test
   void s17_a_high_watermark_beyond_the_recovered_log_is_clamped_to_the_log_end() {
     b.inEpoch(0).withBatchUpTo(15).withHighWatermark(20);
@@ -277,6 +306,10 @@ class FetchScenariosTest {
     assertEquals(10, b.highWatermark());
   }
 
+  /**
+   * Scenario s18: a high watermark goes back. A follower adopts a new leader's lower high
+   * watermark, but keeps its records.
+   */
   @Test
   void s18_a_follower_adopts_the_lower_high_watermark_of_a_new_leader_but_keeps_its_records() {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(8);
@@ -293,6 +326,11 @@ class FetchScenariosTest {
     assertEquals(10, b.endOffset());
   }
 
+  /**
+   * Scenario s19: a new leader does not know the latest offset. Until its high watermark reaches
+   * the start of its epoch, the leader withholds the latest offset, which might be lower than its
+   * predecessor reported.
+   */
   @Test
   void s19_a_new_leader_withholds_the_latest_offset_until_its_high_watermark_is_current() {
     a.inEpoch(0).withBatchUpTo(5).withHighWatermark(2);
@@ -367,6 +405,10 @@ class FetchScenariosTest {
     assertEquals(1, b.warnings.size());
   }
 
+  /**
+   * Scenario s39: a log is damaged. Damaged data on disk is detected and never served, and a
+   * follower fetches a batch again if its checksum does not match.
+   */
   @Test
   void s39_a_fetched_batch_with_a_wrong_checksum_is_rejected_and_fetched_again() {
     a.inEpoch(0).withBatchUpTo(5).withBatchUpTo(6);

@@ -33,6 +33,10 @@ class LogScenariosTest {
   private final ScenarioReplica a = scenario.replica(A);
   private final ScenarioReplica b = scenario.replica(B);
 
+  /**
+   * Scenario s27: a leader that was replaced. A deposed leader can neither commit records nor
+   * change the ISR, and truncates its uncommitted records when it returns.
+   */
   @Test
   void s27_a_deposed_leader_commits_nothing_and_truncates_its_suffix() {
     scenario.elect(A, /* leaderEpoch= */ 1, A, B, C);
@@ -58,6 +62,10 @@ class LogScenariosTest {
     assertEquals(List.of(B, C, A), scenario.state().isr());
   }
 
+  /**
+   * Scenario s32: an empty disk. A follower without data starts copying at the leader's log start
+   * offset, and is not in sync until it has caught up.
+   */
   @Test
   void s32_a_follower_with_an_empty_disk_starts_at_the_log_start_offset_of_the_leader() {
     a.startingAt(100);
@@ -91,6 +99,10 @@ class LogScenariosTest {
     assertEquals(List.of(A, B), scenario.proposals.peek().isr());
   }
 
+  /**
+   * Scenario s33: the log starts inside a batch. A follower can still copy the log when the
+   * leader's log start offset lies in the middle of a batch.
+   */
   @Test
   void s33_an_empty_follower_appends_a_batch_that_spans_the_log_start_offset() {
     a.inEpoch(0).withBatchUpTo(3).withBatchUpTo(9).withHighWatermark(9);
@@ -157,6 +169,10 @@ class LogScenariosTest {
     assertEquals(a.log(), b.log());
   }
 
+  /**
+   * Scenario s34: the follower's log starts later than the leader's. The follower keeps its own log
+   * start offset, and serves no records below it.
+   */
   @Test
   void s34_a_follower_whose_log_starts_later_keeps_its_start_and_serves_nothing_below_it() {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);
@@ -173,6 +189,10 @@ class LogScenariosTest {
     assertEquals(ErrorCode.OFFSET_OUT_OF_RANGE, scenario.fetchResponse(below).error());
   }
 
+  /**
+   * Scenario s35: a follower is ahead. After an unclean election, a follower with more records than
+   * the leader truncates them, logs a warning and keeps running.
+   */
   @Test
   void s35_a_follower_ahead_of_an_unclean_leader_truncates_warns_and_keeps_running() {
     a.inEpoch(0).withBatchUpTo(8).withHighWatermark(8);
@@ -204,6 +224,10 @@ class LogScenariosTest {
     assertEquals(a.log(), b.log());
   }
 
+  /**
+   * Scenario s40: a rejected append. A batch that is too large or out of sequence changes neither
+   * the log nor the producer's next sequence number.
+   */
   @Test
   void s40_a_rejected_produce_changes_neither_the_log_nor_the_expected_sequence_number() {
     scenario.elect(A, /* leaderEpoch= */ 0, A);
@@ -236,6 +260,10 @@ class LogScenariosTest {
     assertEquals(ErrorCode.NONE, scenario.errorOf(next));
   }
 
+  /**
+   * Scenario s42: a retry across a failover. The new leader recognises a batch that it has already
+   * replicated, and answers with the original offset instead of appending a duplicate.
+   */
   @Test
   void s42_a_produce_retried_after_a_failover_gets_the_original_offset() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B, C);
@@ -262,6 +290,11 @@ class LogScenariosTest {
     assertEquals(List.of("0@0 once"), b.log());
   }
 
+  /**
+   * Scenario s48: reading from a follower. A consumer waits for records that the follower has but
+   * does not know to be committed, and returns to the leader with its position unchanged if the
+   * offset is out of range.
+   */
   @Test
   void
       s48_a_consumer_fetch_at_a_follower_waits_between_the_high_watermark_and_the_log_end_offset() {
@@ -282,6 +315,10 @@ class LogScenariosTest {
     assertFalse(scenario.fetchResponse(waiting).records().hasRemaining());
   }
 
+  /**
+   * Scenario s50: reading at the high watermark. A consumer receives no uncommitted records, even
+   * if the leader's log already contains them.
+   */
   @Test
   void s50_a_consumer_at_the_high_watermark_gets_no_uncommitted_records() {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(10);

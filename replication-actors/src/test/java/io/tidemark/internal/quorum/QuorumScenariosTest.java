@@ -41,6 +41,10 @@ class QuorumScenariosTest {
     return simulation.node(id);
   }
 
+  /**
+   * Scenario s44: a wiped voter. A voter that has lost its disk returns as an observer, whose
+   * fetches do not count towards a majority.
+   */
   @Test
   void s44_a_wiped_voter_returns_as_an_observer_whose_fetches_do_not_count() {
     QuorumSimulation simulation = withLeader(/* seed= */ 44, /* voters= */ 3, /* observers= */ 0);
@@ -67,6 +71,10 @@ class QuorumScenariosTest {
     assertTrue(simulation.runUntil(3_000, () -> simulation.leader() != null));
   }
 
+  /**
+   * Scenario s45: a restarted leader. The leader does not resume its old epoch after a restart, so
+   * the next leader has a newer epoch.
+   */
   @Test
   void s45_a_restarted_leader_neither_leads_nor_votes_again_in_its_old_epoch() {
     LoneMember member =
@@ -104,6 +112,10 @@ class QuorumScenariosTest {
     assertThat(simulation.leader().core.epoch()).isGreaterThan(epoch);
   }
 
+  /**
+   * Scenario s46: an isolated leader. A leader that cannot reach a majority commits nothing,
+   * resigns, and truncates its uncommitted records when it returns.
+   */
   @Test
   void s46_an_isolated_leader_resigns_and_responds_to_its_parked_fetches() {
     LoneMember leader = LoneMember.leading();
@@ -150,6 +162,10 @@ class QuorumScenariosTest {
     assertEquals(next.core.log().endOffset(), isolated.core.log().endOffset());
   }
 
+  /**
+   * Scenario s47: a follower returns. Thanks to pre-votes, a voter that was unreachable for a long
+   * time rejoins without deposing the leader.
+   */
   @Test
   void s47_a_long_isolated_follower_returns_without_disturbing_the_leader() {
     QuorumSimulation simulation = withLeader(/* seed= */ 47, /* voters= */ 3, /* observers= */ 0);

@@ -21,6 +21,10 @@ class LastReplicaScenariosTest {
 
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
 
+  /**
+   * Scenario s30: the last member of the ISR crashes. If that replica may have lost records in the
+   * crash, a replica from the ELR becomes the leader instead.
+   */
   @Test
   void s30_the_elr_member_is_elected_after_the_last_isr_member_restarts_uncleanly() {
     PartitionId partition = controller.createTopic("orders", 3, Map.of());
@@ -65,6 +69,11 @@ class LastReplicaScenariosTest {
     assertEquals(2, controller.state(removed).leader());
   }
 
+  /**
+   * Scenario s31: all replicas may have lost records. The partition stays offline until all
+   * replicas have returned with their logs, or unclean elections are allowed. The furthest log then
+   * wins, and the possible loss is reported.
+   */
   @Test
   void s31_a_partition_whose_replicas_all_restarted_uncleanly_has_no_eligible_replica() {
     PartitionId partition = controller.createTopic("orders", 3, Map.of());
@@ -223,6 +232,10 @@ class LastReplicaScenariosTest {
     assertEquals(state.leaderEpoch(), controller.state(partition).leaderEpoch());
   }
 
+  /**
+   * Scenario s29: a fenced follower. The controller removes a fenced follower from the ISR
+   * immediately, and the high watermark no longer waits for it.
+   */
   @Test
   void s29_a_fenced_follower_leaves_the_isr_at_once_without_a_new_leader_epoch() {
     PartitionId partition = controller.createTopic("orders", 3, Map.of());

@@ -69,6 +69,10 @@ class PartitionReassignmentTest {
     controller.confirmRemovals();
   }
 
+  /**
+   * Scenario s43: a reassignment removes the leader. The old replicas stay until all target
+   * replicas are in sync, and only then does the removed leader hand over.
+   */
   @Test
   void
       s43_old_replicas_stay_until_all_target_replicas_are_in_sync_and_then_the_removed_leader_hands_over() {

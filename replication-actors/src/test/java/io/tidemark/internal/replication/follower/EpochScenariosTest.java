@@ -31,6 +31,11 @@ class EpochScenariosTest {
   private final ScenarioReplica a = scenario.replica(A);
   private final ScenarioReplica b = scenario.replica(B);
 
+  /**
+   * Scenario s01: a restarted follower is elected. A follower does not truncate to its stored high
+   * watermark when it restarts, so it still has every committed record if it is elected right
+   * afterwards.
+   */
   @Test
   void s01_a_restarted_follower_that_is_elected_keeps_committed_records() {
     a.inEpoch(0).withBatch("m0").withBatch("m1").withHighWatermark(2);
@@ -49,6 +54,10 @@ class EpochScenariosTest {
     assertEquals(2, b.highWatermark());
   }
 
+  /**
+   * Scenario s02: a former leader has a record of its own. When the former leader returns, it
+   * replaces its unreplicated record with the one that the new leader wrote at the same offset.
+   */
   @Test
   void s02_a_former_leader_drops_the_record_that_the_new_leader_overwrote() {
     a.inEpoch(0).withBatch("m1").withBatch("m2").withHighWatermark(1);
@@ -70,6 +79,10 @@ class EpochScenariosTest {
     assertEquals(b.log(), a.log());
   }
 
+  /**
+   * Scenario s03: fast failover. After two quick elections, a follower has records of an epoch that
+   * the leader never saw, and truncates to where their last common epoch ends in its own log.
+   */
   @Test
   void s03_after_a_fast_failover_the_follower_truncates_to_the_end_of_its_own_epoch() {
     a.inEpoch(0).withBatchUpTo(5).withBatchUpTo(7).inEpoch(2).withBatchUpTo(9);
@@ -88,6 +101,10 @@ class EpochScenariosTest {
     assertEquals(a.log(), b.log());
   }
 
+  /**
+   * Scenario s04: a truncation needs several rounds. When the logs span several epochs, the
+   * follower truncates and fetches again until its log matches the leader's.
+   */
   @Test
   void s04_logs_that_differ_in_several_epochs_converge_in_several_rounds() {
     a.inEpoch(0).withBatch("a0").inEpoch(2).withBatch("a1").inEpoch(5).withBatch("a2");
@@ -128,6 +145,10 @@ class EpochScenariosTest {
     scenario.runUntilIdle();
   }
 
+  /**
+   * Scenario s05: the end of each epoch. The leader reports the start of the next epoch as an
+   * epoch's end, and falls back to the nearest older epoch if it lacks the requested one.
+   */
   @Test
   void s05_the_leader_finds_the_end_of_every_epoch() {
     leaderWithSixEpochs();
@@ -156,6 +177,10 @@ class EpochScenariosTest {
     assertNull(scenario.fetchAs(B, A, /* offset= */ 14, /* lastEpoch= */ 7).diverging());
   }
 
+  /**
+   * Scenario s06: the end of each epoch, in a log that starts at 5. For an epoch whose records have
+   * all been deleted, the leader reports its log start offset as the end.
+   */
   @Test
   void s06_the_leader_finds_the_end_of_every_epoch_when_the_log_does_not_start_at_zero() {
     leaderWithSixEpochs();
@@ -178,6 +203,10 @@ class EpochScenariosTest {
         scenario.fetchAs(B, A, /* offset= */ 0, /* lastEpoch= */ 0).error());
   }
 
+  /**
+   * Scenario s07: empty epochs. A replica that led an epoch without writing a record forgets that
+   * epoch, and continues to fetch from the next leader.
+   */
   @Test
   void s07_an_epoch_without_records_is_dropped_and_fetching_continues() {
     a.inEpoch(4)
@@ -198,6 +227,10 @@ class EpochScenariosTest {
     assertEquals(a.log(), b.log());
   }
 
+  /**
+   * Scenario s08: elections one after the other. A follower truncates the records of a short-lived
+   * epoch that the current leader never heard of.
+   */
   @Test
   void s08_records_of_an_epoch_unknown_to_the_leader_are_truncated() {
     a.inEpoch(0).withBatchUpTo(5);
@@ -210,6 +243,10 @@ class EpochScenariosTest {
     assertEquals(a.log(), b.log());
   }
 
+  /**
+   * Scenario s09: a missed epoch. A follower that was unreachable while the same leader was elected
+   * twice more still ends up with the leader's log.
+   */
   @Test
   void s09_a_follower_that_missed_an_epoch_of_the_same_leader_reconciles() {
     a.inEpoch(3).withBatchUpTo(5);
@@ -230,6 +267,10 @@ class EpochScenariosTest {
     assertEquals(a.log(), b.log());
   }
 
+  /**
+   * Scenario s10: a log has only epoch 0. After a restart, the replica still knows that its records
+   * belong to epoch 0, and does not mistake this for having no epoch.
+   */
   @Test
   void s10_a_log_with_only_leader_epoch_0_keeps_that_epoch_after_a_restart() {
     scenario.elect(A, /* leaderEpoch= */ 0, A, B);

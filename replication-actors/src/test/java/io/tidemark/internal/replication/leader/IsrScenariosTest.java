@@ -48,6 +48,10 @@ class IsrScenariosTest {
     }
   }
 
+  /**
+   * Scenario s20: a follower joins only after the start of the epoch. Reaching a new leader's high
+   * watermark is not enough to join the ISR, because records above it may already be committed.
+   */
   @Test
   void s20_a_follower_is_proposed_for_the_isr_only_after_reaching_the_start_of_the_leader_epoch() {
     a.inEpoch(0).withBatchUpTo(10).withHighWatermark(5);
@@ -115,6 +119,10 @@ class IsrScenariosTest {
     assertEquals(Set.of(A, B, C), Set.copyOf(scenario.proposals.peek().isr()));
   }
 
+  /**
+   * Scenario s21: a follower is joining. The high watermark waits for a follower as soon as it is
+   * proposed for the ISR, because the controller may already have accepted it.
+   */
   @Test
   void s21_while_a_follower_is_joining_the_high_watermark_waits_for_it() {
     leadAlone(0, A, B);
@@ -146,6 +154,10 @@ class IsrScenariosTest {
     assertEquals(10, a.highWatermark());
   }
 
+  /**
+   * Scenario s22: a follower is leaving. The high watermark keeps waiting for a lagging follower
+   * until the controller has accepted its removal.
+   */
   @Test
   void s22_an_isr_shrink_advances_the_high_watermark_only_after_the_controller_accepts_it() {
     leadAlone(0, A, B, C);
@@ -163,6 +175,10 @@ class IsrScenariosTest {
     assertEquals(10, a.highWatermark());
   }
 
+  /**
+   * Scenario s23: below min ISR. Writes with {@code acks=all} are rejected before they are
+   * appended, and nothing is committed until the controller has accepted a large enough ISR.
+   */
   @Test
   void s23_below_min_isr_nothing_is_committed_until_the_controller_accepts_the_isr_expansion() {
     scenario.minInsync(3);
@@ -190,6 +206,10 @@ class IsrScenariosTest {
     assertEquals(0, a.endOffset());
   }
 
+  /**
+   * Scenario s24: an old answer to a proposal. The leader ignores the controller's answer if it has
+   * already received newer metadata.
+   */
   @Test
   void
       s24_a_controller_response_that_arrives_after_newer_metadata_neither_changes_the_isr_nor_delays_commits() {
@@ -224,6 +244,10 @@ class IsrScenariosTest {
     assertEquals(scenario.state().partitionEpoch(), next.effect().request().partitionEpoch());
   }
 
+  /**
+   * Scenario s25: a lost answer to a proposal. The controller rejects the retry as outdated, and
+   * the leader keeps the proposal pending until the metadata shows the outcome.
+   */
   @Test
   void s25_a_proposal_with_a_lost_response_stays_pending_until_the_metadata_resolves_it() {
     leadAlone(0, A, B);
@@ -246,6 +270,10 @@ class IsrScenariosTest {
     assertTrue(scenario.proposals.isEmpty());
   }
 
+  /**
+   * Scenario s26: a controller that was replaced. A controller that sees newer epochs than its own
+   * answers {@code NOT_CONTROLLER}, and the leader retries its proposal.
+   */
   @Test
   void s26_a_proposal_is_retried_after_a_not_controller_error() {
     leadAlone(0, A, B);
@@ -258,6 +286,10 @@ class IsrScenariosTest {
     assertEquals(Set.of(A, B, C), Set.copyOf(scenario.proposals.poll().isr()));
   }
 
+  /**
+   * Scenario s28: a follower restarts during a proposal. The controller refuses to add the follower
+   * under its old broker epoch, because it may have lost records in the restart.
+   */
   @Test
   void s28_commits_resume_after_an_isr_expansion_with_an_old_broker_epoch_is_rejected() {
     leadAlone(0, A, B);
@@ -309,6 +341,10 @@ class IsrScenariosTest {
     assertEquals(3, a.highWatermark());
   }
 
+  /**
+   * Scenario s36: lag time. A follower stays in sync if each fetch reaches the log end offset that
+   * the leader had at the previous fetch, or if it is at the end of an idle log.
+   */
   @Test
   void s36_a_follower_that_reaches_the_previous_log_end_was_caught_up_at_its_previous_fetch() {
     long ms = MILLISECONDS.toNanos(1);
@@ -349,6 +385,10 @@ class IsrScenariosTest {
     assertTrue(scenario.proposals.isEmpty());
   }
 
+  /**
+   * Scenario s37: a clock jumps. A forward jump removes only followers that really lack records,
+   * and a backward jump does not count against a follower.
+   */
   @Test
   void s37_a_clock_jump_evicts_only_lagging_followers() {
     leadAlone(0, A, B, C);

@@ -229,6 +229,10 @@ class ProducerCoreTest {
     assertEquals(List.of(1), sequences(producer.drainSentBatches()));
   }
 
+  /**
+   * Scenario s52: a new producer identity. After a delivery timeout, a producer requests a new
+   * producer ID only when all its batches in flight have a result.
+   */
   @Test
   void
       s52_after_a_delivery_timeout_a_new_producer_id_is_requested_only_when_no_batch_is_in_flight() {
