@@ -33,7 +33,7 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The code of docs/how-to/entities.md. */
+/** The code of docs/entities.md. */
 @ExtendWith(SharedNode.class)
 class EntitiesExamplesTest {
   static final class Account extends EventSourcedBehavior<Account.Deposit, Integer, Integer> {
@@ -78,7 +78,7 @@ class EntitiesExamplesTest {
         Files.readString(Path.of("src/test/java/io/tidemark/entities/EntitiesExamplesTest.java"));
     List<String> examples =
         Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL)
-            .matcher(ProjectTree.read("docs/how-to/entities.md"))
+            .matcher(ProjectTree.read("docs/entities.md"))
             .results()
             .map(it -> it.group(1))
             .toList();

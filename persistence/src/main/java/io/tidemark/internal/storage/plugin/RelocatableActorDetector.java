@@ -56,7 +56,7 @@ final class RelocatableActorDetector {
         ("%s cannot use the journal %s. This journal is on one node's disk, and Akka may move the"
                 + " actor to another node, where its events would be missing. Give sharded"
                 + " entities and singletons the replicated journal: add the module tidemark-entities,"
-                + " and include tidemark-journal.conf (docs/how-to/entities.md)."
+                + " and include tidemark-journal.conf (docs/entities.md)."
                 + " For remember-entities, set akka.cluster.sharding.remember-entities-store = ddata")
             .formatted(actor.path().toStringWithoutAddress(), pluginPath));
   }

@@ -175,7 +175,7 @@ public final class SegmentJournal extends AsyncWriteJournal {
   private StorageException rejectionFor(ActorRef actor) {
     if (storage.isTemporary()) {
       return new StorageException(
-          "%s cannot use the journal %s: tidemark.broker.storage is off, so its events would be lost when this node shuts down. Use the replicated journal (docs/how-to/entities.md)"
+          "%s cannot use the journal %s: tidemark.broker.storage is off, so its events would be lost when this node shuts down. Use the replicated journal (docs/entities.md)"
               .formatted(actor.path().toStringWithoutAddress(), pluginPath));
     }
     return RelocatableActorDetector.rejectionFor(actor, pluginPath);
