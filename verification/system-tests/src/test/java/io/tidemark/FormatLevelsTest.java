@@ -66,7 +66,7 @@ class FormatLevelsTest {
       """
       A format has changed, so a rolling upgrade could fail:
         %s
-      What to do (docs/internals/changing-formats.md):
+      What to do (docs/internals/formats.md#change-a-format):
       - For a new part, add level %s to FeatureLevel (ALL and MAX) unless it is there. Put @SinceFeatureLevel(%2$s) on the record, field or constant.
         Use the part only when image.features().allows(%2$s).
       - Put back a part that is gone or changed, and add a new one beside it. Never change or delete a line in verification/system-tests/%s.

@@ -9,7 +9,7 @@
  *
  * <p>Read the packages in this order: {@code segment} (the file format), {@code log} (appending and
  * recovery), {@code commit} (group commit), {@code plugin} (the plugins for Akka Persistence), and
- * then {@code check} and {@code repair} (damaged files). {@code docs/internals/storage-format.md}
+ * then {@code check} and {@code repair} (damaged files). {@code docs/internals/formats.md}
  * describes the files.
  */
 package io.tidemark.internal.storage;

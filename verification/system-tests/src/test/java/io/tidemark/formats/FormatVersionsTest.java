@@ -37,7 +37,7 @@ class FormatVersionsTest {
   private static final String ADVICE =
       """
       %s is %s, but there is no sample %s.
-      Most changes need no new format version, only a new feature level. If yours does (docs/internals/changing-formats.md):
+      Most changes need no new format version, only a new feature level. If yours does (docs/internals/formats.md#change-a-format):
       - Keep reading all versions from %s on, or migrate them. FrozenDataTest must pass with the existing samples.
       - Keep writing the previous version until the cluster has the new feature level, so that a rollback works.
       - Add a sample that your build has written in the new version. Never replace an existing sample.

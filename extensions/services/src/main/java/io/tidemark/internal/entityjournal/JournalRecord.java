@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * The value of a record in the replicated journal's topic: an entity's events, part of a snapshot,
- * a durable state or a deletion. {@code docs/internals/storage-format.md} specifies the encoding.
+ * a durable state or a deletion. {@code docs/internals/formats.md} specifies the encoding.
  */
 public sealed interface JournalRecord {
   /**

@@ -8,7 +8,7 @@ import java.util.zip.CRC32C;
  * Defines the binary layout and the checksum of a journal entry, which stores one persisted event
  * in a segment file. The constants are byte positions within the entry. Fields are big-endian, and
  * entries are aligned to 8 bytes so that a reader can search for the next entry after damage. See
- * {@code docs/internals/storage-format.md}.
+ * {@code docs/internals/formats.md}.
  */
 public final class EntryFormat {
   static final int LENGTH = 0;
