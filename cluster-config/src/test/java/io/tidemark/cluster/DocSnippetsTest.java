@@ -34,7 +34,7 @@ class DocSnippetsTest {
   @CsvSource({
     "how-to/consuming.md, ConsumingSnippets.java ActorExamplesTest.java",
     "how-to/topic-to-database.md, ProjectionsExampleTest.java",
-    "entities.md#read-models-and-publishing, ReadModels.java EventReader.java",
+    "entities.md, EntitiesExamplesTest.java ReadModels.java EventReader.java",
     "how-to/sharding.md, Shop.java Totals.java ActorExamplesTest.java ShardingSnippets.java",
     "how-to/embedding.md, EmbeddingSnippets.java"
   })

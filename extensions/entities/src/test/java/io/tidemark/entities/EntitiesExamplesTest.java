@@ -4,7 +4,6 @@ import static io.tidemark.entities.SharedNode.all;
 import static io.tidemark.entities.SharedNode.result;
 import static io.tidemark.entities.SharedNode.system;
 import static org.junit.jupiter.api.Assertions.assertEquals;
-import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.Done;
 import akka.NotUsed;
@@ -21,19 +20,14 @@ import akka.persistence.typed.javadsl.Effect;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
 import akka.stream.javadsl.Source;
-import io.tidemark.jvm.ProjectTree;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.ExtendWith;
 
-/** The code of docs/entities.md. */
+/** The code of docs/entities.md, which {@code DocSnippetsTest} compares with that page. */
 @ExtendWith(SharedNode.class)
 class EntitiesExamplesTest {
   static final class Account extends EventSourcedBehavior<Account.Deposit, Integer, Integer> {
@@ -69,23 +63,6 @@ class EntitiesExamplesTest {
 
     static Integer applyDeposit(Integer balance, Integer depositedCents) {
       return balance + depositedCents;
-    }
-  }
-
-  @Test
-  void every_java_example_of_the_entities_guide_appears_in_this_class() throws IOException {
-    String source =
-        Files.readString(Path.of("src/test/java/io/tidemark/entities/EntitiesExamplesTest.java"));
-    List<String> examples =
-        Pattern.compile("```java\\R(.*?)```", Pattern.DOTALL)
-            .matcher(ProjectTree.read("docs/entities.md"))
-            .results()
-            .map(it -> it.group(1))
-            .toList();
-
-    assertEquals(6, examples.size());
-    for (String it : examples) {
-      assertTrue(source.replaceAll("\\s", "").contains(it.replaceAll("\\s", "")), it);
     }
   }
 

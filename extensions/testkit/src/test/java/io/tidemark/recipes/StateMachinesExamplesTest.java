@@ -47,7 +47,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
-/** The examples of docs/state-machines.md and recipes.md. */
+/** The examples of docs/state-machines.md. */
 class StateMachinesExamplesTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 

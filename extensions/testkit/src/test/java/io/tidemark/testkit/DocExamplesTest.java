@@ -34,10 +34,8 @@ class DocExamplesTest {
     "how-to/producing.md, ProducingExamplesTest, 8",
     "how-to/json.md, Jackson3Test, 1",
     "transactions.md, TransactionsExamplesTest, 2",
-    "state-machines.md, StateMachinesExamplesTest, 6",
-    "state-machines.md#maps-locks-leader-election-and-jobs, StateMachinesExamplesTest, 4",
-    "stored-classes.md#schema-evolution, ChangeExamplesTest, 2",
-    "stored-classes.md, SerializationExamplesTest, 2",
+    "state-machines.md, StateMachinesExamplesTest, 10",
+    "stored-classes.md, SerializationExamplesTest ChangeExamplesTest, 4",
     "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest"
         + " ThreeNodesTest, 3"
   })

@@ -25,7 +25,7 @@ import java.sql.PreparedStatement;
 import java.util.concurrent.CompletionStage;
 import javax.sql.DataSource;
 
-/** The code of docs/entities.md#read-models-and-publishing, which {@link ReadModelsTest} runs. */
+/** The read models of docs/entities.md, which {@link ReadModelsTest} runs. */
 final class ReadModels {
   record Deposited(long cents) {}
 

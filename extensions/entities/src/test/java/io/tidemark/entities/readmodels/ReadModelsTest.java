@@ -40,7 +40,7 @@ import org.h2.jdbcx.JdbcDataSource;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs the four recipes of docs/entities.md#read-models-and-publishing, with the settings of that guide. */
+/** Runs the four recipes for read models of docs/entities.md, with the settings of that guide. */
 @Tag("long")
 class ReadModelsTest {
   private static final int ACCOUNTS = 10;
@@ -144,8 +144,8 @@ class ReadModelsTest {
 
   private static String settingsOfTheGuide() throws IOException {
     Matcher block =
-        Pattern.compile("```hocon\\R(.*?)```", Pattern.DOTALL)
-            .matcher(ProjectTree.read("docs/entities.md#read-models-and-publishing"));
+        Pattern.compile("```hocon\\R([^`]*jdbc-dispatcher[^`]*)```")
+            .matcher(ProjectTree.read("docs/entities.md"));
     assertThat(block.find()).as("the guide shows settings").isTrue();
     return block.group(1);
   }
