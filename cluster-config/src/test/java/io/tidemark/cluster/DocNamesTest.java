@@ -31,8 +31,8 @@ class DocNamesTest {
     "internals/audit.md, 50",
     "internals/promises.md, 25",
     "internals/reasons.md, 20",
-    "internals/simulator.md, 20",
-    "internals/robustness.md, 5"
+    "internals/verification.md#the-simulator, 20",
+    "internals/verification.md, 5"
   })
   void every_class_and_every_method_that_a_document_names_exists(String document, int least)
       throws IOException {

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /**
  * The kinds of fault that the chaos test can inject into a node. {@code CUT} is a network partition
- * between two nodes. {@code docs/internals/chaos.md} describes each kind.
+ * between two nodes. {@code docs/internals/verification.md#the-chaos-test} describes each kind.
  */
 public enum FaultKind {
   KILL(Component.PROCESS),
