@@ -36,7 +36,7 @@ class DocSnippetsTest {
     "how-to/topic-to-database.md, ProjectionsExampleTest.java",
     "entities.md, EntitiesExamplesTest.java ReadModels.java EventReader.java",
     "how-to/sharding.md, Shop.java Totals.java ActorExamplesTest.java ShardingSnippets.java",
-    "how-to/embedding.md, EmbeddingSnippets.java"
+    "embedding.md, EmbeddingSnippets.java"
   })
   void each_java_block_of_a_guide_appears_in_a_compiled_source_file(String page, String sources)
       throws IOException {
@@ -68,7 +68,7 @@ class DocSnippetsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"how-to/embedding.md, 1", "learn/getting-started.md, 3"})
+  @CsvSource({"embedding.md, 1", "learn/getting-started.md, 3"})
   void the_settings_shown_in_the_docs_are_valid_node_configurations(String page, int nodes)
       throws IOException {
     List<String> blocks = blocks("hocon", page);

@@ -11,7 +11,7 @@ import io.tidemark.client.TidemarkClient;
 import java.util.List;
 import org.slf4j.Logger;
 
-/** The code of docs/how-to/embedding.md; {@link DocSnippetsTest} holds the two together. */
+/** The code of docs/embedding.md; {@link DocSnippetsTest} holds the two together. */
 final class EmbeddingSnippets {
   private EmbeddingSnippets() {}
 

@@ -30,7 +30,7 @@ class DocExamplesTest {
   @CsvSource({
     "how-to/compaction.md, CompactionExamplesTest, 6",
     "how-to/topics.md, OperatingExamplesTest, 4",
-    "reference/node.md, OperatingExamplesTest, 3",
+    "embedding.md, OperatingExamplesTest, 3",
     "how-to/producing.md, ProducingExamplesTest, 8",
     "how-to/json.md, Jackson3Test, 1",
     "transactions.md, TransactionsExamplesTest, 2",
