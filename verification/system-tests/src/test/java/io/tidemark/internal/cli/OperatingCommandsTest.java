@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs each command of docs/how-to/operating.md, scaling.md and troubleshooting.md in a shell,
+ * Runs each command of docs/operating.md, scaling.md and troubleshooting.md in a shell,
  * against three node processes.
  */
 @Tag("long")
@@ -42,8 +42,8 @@ class OperatingCommandsTest {
   void each_shell_command_in_the_operating_and_troubleshooting_guides_behaves_as_documented()
       throws Exception {
     String pages =
-        ProjectTree.read("docs/how-to/operating.md")
-            + ProjectTree.read("docs/how-to/scaling.md")
+        ProjectTree.read("docs/operating.md")
+            + ProjectTree.read("docs/operating.md#add-and-remove-nodes")
             + ProjectTree.read("docs/how-to/troubleshooting.md");
     for (String section : pages.split("\\R#+ ")) {
       BLOCK
