@@ -134,7 +134,7 @@ public record SecuritySettings(
       }
       if (!isLoopback(host)) {
         warnings.add(
-            "Artery does not limit its connections, so strangers can exhaust this node's memory. Add include classpath(\"tidemark-tls.conf\") to its settings (docs/how-to/security.md)");
+            "Artery does not limit its connections, so strangers can exhaust this node's memory. Add include classpath(\"tidemark-tls.conf\") to its settings (docs/security.md)");
       }
       return warnings;
     } else if (insecure || isLoopback(host)) {
@@ -148,7 +148,7 @@ public record SecuritySettings(
     return reader.fail(
         path,
         host,
-        "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS (docs/how-to/security.md), or set tidemark.security.insecure = on (--insecure on the command line)");
+        "a loopback address, because everybody who reaches this node could read and write all data. For another address, use TLS (docs/security.md), or set tidemark.security.insecure = on (--insecure on the command line)");
   }
 
   /**

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three nodes with the four lines of docs/how-to/security.md, and the rotation that it describes.
+ * Three nodes with the four lines of docs/security.md, and the rotation that it describes.
  */
 @Tag("long")
 @Tag("operations")
@@ -131,7 +131,7 @@ class CertificateRotationTest {
   }
 
   private List<String> options() throws IOException {
-    String lines = ProjectTree.read("docs/how-to/security.md").split("```(hocon)?")[1].strip();
+    String lines = ProjectTree.read("docs/security.md").split("```(hocon)?")[1].strip();
     assertEquals(4, lines.lines().count());
     String all =
         lines
