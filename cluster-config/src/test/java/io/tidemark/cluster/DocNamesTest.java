@@ -29,7 +29,7 @@ class DocNamesTest {
     "reference/guarantees.md, 60",
     "internals/architecture.md, 50",
     "internals/audit.md, 50",
-    "internals/promises.md, 25",
+    "internals/audit.md#tests-of-the-other-promises, 25",
     "internals/reasons.md, 20",
     "internals/verification.md#the-simulator, 20",
     "internals/verification.md, 5"
