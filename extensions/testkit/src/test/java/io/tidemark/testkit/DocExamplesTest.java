@@ -28,8 +28,8 @@ class DocExamplesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "how-to/compaction.md, CompactionExamplesTest, 6",
-    "how-to/topics.md, OperatingExamplesTest, 4",
+    "topics.md#compacted-topics, CompactionExamplesTest, 6",
+    "topics.md, OperatingExamplesTest, 4",
     "embedding.md, OperatingExamplesTest, 3",
     "how-to/producing.md, ProducingExamplesTest, 8",
     "how-to/json.md, Jackson3Test, 1",
