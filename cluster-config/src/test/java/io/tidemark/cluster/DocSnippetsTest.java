@@ -35,7 +35,7 @@ class DocSnippetsTest {
     "how-to/consuming.md, ConsumingSnippets.java ActorExamplesTest.java",
     "how-to/topic-to-database.md, ProjectionsExampleTest.java",
     "entities.md, EntitiesExamplesTest.java ReadModels.java EventReader.java",
-    "how-to/sharding.md, Shop.java Totals.java ActorExamplesTest.java ShardingSnippets.java",
+    "sharding.md, Shop.java Totals.java ActorExamplesTest.java ShardingSnippets.java",
     "embedding.md, EmbeddingSnippets.java"
   })
   void each_java_block_of_a_guide_appears_in_a_compiled_source_file(String page, String sources)
