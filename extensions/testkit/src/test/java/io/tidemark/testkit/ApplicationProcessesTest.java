@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** An application in three JVMs. docs/how-to/testing.md shows the first test. */
+/** An application in three JVMs. docs/testing.md shows the first test. */
 @Tag("long")
 class ApplicationProcessesTest {
   private static final String TOPIC = Counter.TYPE.topic();

@@ -36,7 +36,7 @@ class DocExamplesTest {
     "transactions.md, TransactionsExamplesTest, 2",
     "state-machines.md, StateMachinesExamplesTest, 10",
     "stored-classes.md, SerializationExamplesTest ChangeExamplesTest, 4",
-    "how-to/testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest"
+    "testing.md, TestingExampleTest ApplicationInOneJvmTest ApplicationProcessesTest"
         + " ThreeNodesTest, 3"
   })
   void every_java_example_of_a_guide_appears_in_a_test(String page, String test, int least)

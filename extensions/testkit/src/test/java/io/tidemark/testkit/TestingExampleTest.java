@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The examples of docs/how-to/testing.md, and what it says about the default transport. */
+/** The examples of docs/testing.md, and what it says about the default transport. */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Tag("long")
 class TestingExampleTest {
