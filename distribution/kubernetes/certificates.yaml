@@ -1,4 +1,4 @@
-# The nodes' TLS certificate, which cert-manager issues and renews. docs/how-to/kubernetes.md explains this file.
+# The nodes' TLS certificate, which cert-manager issues and renews. docs/kubernetes.md explains this file.
 
 # The first three objects create a certificate authority for this application alone.
 apiVersion: cert-manager.io/v1

@@ -1,4 +1,4 @@
-# Runs 'quorum recover' on the disk of the stopped pod 0. docs/how-to/kubernetes.md has the procedure.
+# Runs 'quorum recover' on the disk of the stopped pod 0. docs/kubernetes.md has the procedure.
 apiVersion: v1
 kind: Pod
 metadata:

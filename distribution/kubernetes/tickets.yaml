@@ -1,4 +1,4 @@
-# The tutorial's ticket service, with Tidemark inside. docs/how-to/kubernetes.md explains this file.
+# The tutorial's ticket service, with Tidemark inside. docs/kubernetes.md explains this file.
 # Apply it in the namespace "tickets", which certificates.yaml names in the nodes' certificate.
 
 # Users reach the ready pods through this service.

@@ -40,7 +40,7 @@ def in_background(function, *arguments):
 
 def guide_block(heading, index=0):
     """Returns a code block of the guide's section with this heading."""
-    guide = (ROOT / "docs/how-to/kubernetes.md").read_text()
+    guide = (ROOT / "docs/kubernetes.md").read_text()
     section = re.search(rf"^#+ {heading}\n(.*?)(?=^##|\Z)", guide, re.M | re.S)[1]
     return re.findall(r"^```\w+\n(.*?)^```", section, re.M | re.S)[index]
 
