@@ -3,7 +3,8 @@
  * records: it sends them as further responses to an earlier fetch, while it is still writing them.
  * Fetches, responses and pushes can be late, lost, repeated or reordered, while leaders change,
  * followers truncate, and replicas restart. partition.pml explains the language, and covers the ISR
- * and elections. docs/internals/verification.md#the-models explains how both models are compared with the code.
+ * and elections. docs/internals/verification.md#the-models explains how both models are compared
+ * with the code.
  *
  * The partition has two replicas and a min ISR of 1, so a leader can commit without a follower that
  * has been fenced. The controller elects any member of the ISR, at any moment.

@@ -3,8 +3,9 @@
  *
  * The quorum runs Kafka's variant of Raft, in which followers fetch from the leader, and a term is
  * called an epoch. Spin tries the actions at the end of this file in every order, and checks the
- * invariants after each action. docs/internals/verification.md#the-models explains how to run the model, and how it
- * is compared with the code. Each heading below names the classes whose rules follow.
+ * invariants after each action. docs/internals/verification.md#the-models explains how to run the
+ * model, and how it is compared with the code. Each heading below names the classes whose rules
+ * follow.
  *
  * A member's role determines its request to each peer: a candidate asks for a vote, a follower
  * fetches, and a leader announces the beginning or the end of its epoch. While that role lasts, the

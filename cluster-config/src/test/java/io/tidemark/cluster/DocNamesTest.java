@@ -28,11 +28,9 @@ class DocNamesTest {
   @CsvSource({
     "reference/guarantees.md, 60",
     "internals/architecture.md, 50",
-    "internals/audit.md, 50",
-    "internals/audit.md#tests-of-the-other-promises, 25",
+    "internals/audit.md, 75",
     "internals/reasons.md, 20",
-    "internals/verification.md#the-simulator, 20",
-    "internals/verification.md, 5"
+    "internals/verification.md, 25"
   })
   void every_class_and_every_method_that_a_document_names_exists(String document, int least)
       throws IOException {

@@ -5,7 +5,7 @@
  *
  * <p>Start with {@code ChaosRun}. The faults are in the subpackage {@code fault}, and the clients
  * with their checks in {@code workload}. The subpackages {@code damage} and {@code attack}
- * implement the subcommands with these names. {@code docs/internals/verification.md#the-chaos-test} explains how to run
- * the test and read its results.
+ * implement the subcommands with these names. {@code docs/internals/verification.md#the-chaos-test}
+ * explains how to run the test and read its results.
  */
 package io.tidemark.chaos;

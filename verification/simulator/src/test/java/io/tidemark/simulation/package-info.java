@@ -1,7 +1,8 @@
 /**
  * Simulates a whole Tidemark cluster on one thread in virtual time, to find bugs that need a rare
  * combination of faults. One random seed determines a run, so every failure can be replayed. Start
- * with {@code Simulation.run}, and see {@code docs/internals/verification.md#the-simulator} for the commands.
+ * with {@code Simulation.run}, and see {@code docs/internals/verification.md#the-simulator} for the
+ * commands.
  *
  * <p>Tidemark makes its decisions in cores, which are classes without I/O, clocks or threads. The
  * {@code Simulated*} classes replace the actors and the hardware around those cores. A {@code

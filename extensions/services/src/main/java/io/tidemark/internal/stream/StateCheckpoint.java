@@ -53,8 +53,7 @@ public record StateCheckpoint(
   public record Origin(String log, String schema, long offset, int leaderEpoch) {}
 
   /**
-   * Writes the checkpoint and its checksum in the format that docs/internals/formats.md
-   * describes.
+   * Writes the checkpoint and its checksum in the format that docs/internals/formats.md describes.
    */
   public void write(OutputStream output) throws IOException {
     CheckedOutputStream checked = new CheckedOutputStream(output, new CRC32C());

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
  * really detected.
  */
 class CheckerCoverageTest {
-  private static final String GUIDE = "docs/internals/verification.md#the-simulator";
+  private static final String GUIDE = "docs/internals/verification.md";
 
   private final List<SourceMutant> mutants = SourceMutant.readAll();
 
