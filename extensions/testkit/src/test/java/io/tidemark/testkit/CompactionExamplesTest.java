@@ -53,7 +53,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The examples of docs/topics.md#compacted-topics, and what it promises about tables, on three nodes. */
+/** The examples of compaction in docs/topics.md, and its promises about tables, on three nodes. */
 @Timeout(180)
 @Tag("long")
 class CompactionExamplesTest {

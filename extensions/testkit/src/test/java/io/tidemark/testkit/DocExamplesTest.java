@@ -28,9 +28,8 @@ class DocExamplesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "topics.md#compacted-topics, CompactionExamplesTest, 6",
-    "topics.md, OperatingExamplesTest, 4",
-    "embedding.md, OperatingExamplesTest, 3",
+    "topics.md, CompactionExamplesTest OperatingExamplesTest, 10",
+    "operating.md, OperatingExamplesTest, 3",
     "how-to/producing.md, ProducingExamplesTest, 8",
     "how-to/json.md, Jackson3Test, 1",
     "transactions.md, TransactionsExamplesTest, 2",

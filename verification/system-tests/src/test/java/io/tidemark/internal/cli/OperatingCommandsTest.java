@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs each command of docs/operating.md, scaling.md and troubleshooting.md in a shell,
- * against three node processes.
+ * Runs each command of docs/operating.md and troubleshooting.md in a shell, against three node
+ * processes.
  */
 @Tag("long")
 @Tag("operations")
@@ -42,9 +42,7 @@ class OperatingCommandsTest {
   void each_shell_command_in_the_operating_and_troubleshooting_guides_behaves_as_documented()
       throws Exception {
     String pages =
-        ProjectTree.read("docs/operating.md")
-            + ProjectTree.read("docs/operating.md#add-and-remove-nodes")
-            + ProjectTree.read("docs/how-to/troubleshooting.md");
+        ProjectTree.read("docs/operating.md") + ProjectTree.read("docs/how-to/troubleshooting.md");
     for (String section : pages.split("\\R#+ ")) {
       BLOCK
           .matcher(section)
@@ -89,7 +87,8 @@ class OperatingCommandsTest {
         "OK",
         "OK",
         "tidemark_ready 1");
-    run("Upgrade", 0, "Feature level ", "is at feature level");
+    run("Perform a rolling upgrade", 0, "Feature level ");
+    run("Raise the feature level", 0, "is at feature level");
     run("Network partition or unreachable node", 0, "as node 3 saw them");
     run("A follower is slow", 0, "\"lag\":0");
     run("A clock is wrong", 0, "UTC");
