@@ -235,8 +235,8 @@ public final class Tidemark implements Extension {
    * accepted it as a broker.
    *
    * @param restartNode called if this node has downed itself, because it is not in the recognized
-   *     Akka cluster although its application needs that, or because a quarantine has locked it
-   *     out. The function should terminate the actor system and arrange for a new one to start
+   *     Akka cluster although its application needs that. The function should terminate the actor
+   *     system and arrange for a new one to start
    */
   public void joinCluster(Runnable restartNode) {
     node.joinCluster(restartNode);
