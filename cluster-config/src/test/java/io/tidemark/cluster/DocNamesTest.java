@@ -26,7 +26,7 @@ class DocNamesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "reference/guarantees.md, 60",
+    "guarantees.md, 60",
     "internals/architecture.md, 50",
     "internals/audit.md, 75",
     "internals/reasons.md, 20",
