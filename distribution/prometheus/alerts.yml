@@ -116,7 +116,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its limit for {{ $labels.limit }}'
-          description: See docs/reference/limits.md for the way around. For memory, tidemark_memory_used_bytes shows who holds it.
+          description: See docs/limits.md for the way around. For memory, tidemark_memory_used_bytes shows who holds it.
       - alert: TidemarkMemoryExceeded
         expr: sum by (namespace, job, instance, pool) (tidemark_memory_used_bytes) > 1.2 * sum by (namespace, job, instance, pool) (tidemark_memory_limit_bytes)
         for: 5m

@@ -152,7 +152,7 @@ public final class MemoryAccount {
   /** Returns an error message that explains why there is no room, and what to do. */
   public String rejectionMessage() {
     MemoryPool fullestPool = limitingPool().freeBytes() < pool.freeBytes() ? limitingPool() : pool;
-    return "the node has no memory for more %s: %s holds %s KiB, and all together %s of %s KiB. Raise tidemark.memory or the heap, or see docs/reference/limits.md"
+    return "the node has no memory for more %s: %s holds %s KiB, and all together %s of %s KiB. Raise tidemark.memory or the heap, or see docs/limits.md"
         .formatted(
             category.label(),
             owner,
