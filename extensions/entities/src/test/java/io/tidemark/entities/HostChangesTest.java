@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Keeps the list of what Tidemark changes in Akka, and of the internals that it uses, complete. */
 class HostChangesTest {
-  private static final Path PAGE = ProjectTree.path("docs/reference/akka-changes.md");
+  private static final Path PAGE = ProjectTree.path("docs/akka-changes.md");
   private static final Path EXTENSIONS = ProjectTree.path("extensions");
   private static final String INTERNAL_TYPES = "Akka's internal";
   private static final String PREFIX = akka.Done.class.getPackageName() + ".";
