@@ -1,4 +1,4 @@
-# Alerts for Prometheus. Each description says what to do; docs/how-to/troubleshooting.md says more.
+# Alerts for Prometheus. Each description says what to do; docs/troubleshooting.md says more.
 # The labels namespace and job tell clusters apart, so every aggregation must keep them.
 groups:
   - name: tidemark

@@ -17,7 +17,7 @@ public final class InvariantError extends AssertionError {
   InvariantError(String invariant, String values) {
     super(
         PREFIX
-            + "%s (%s). This is a bug in Tidemark. The component discards this step and restarts from its log. See 'An invariant is violated' in docs/how-to/troubleshooting.md"
+            + "%s (%s). This is a bug in Tidemark. The component discards this step and restarts from its log. See 'An invariant is violated' in docs/troubleshooting.md"
                 .formatted(invariant, values));
   }
 }

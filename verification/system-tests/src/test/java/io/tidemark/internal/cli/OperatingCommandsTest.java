@@ -42,7 +42,7 @@ class OperatingCommandsTest {
   void each_shell_command_in_the_operating_and_troubleshooting_guides_behaves_as_documented()
       throws Exception {
     String pages =
-        ProjectTree.read("docs/operating.md") + ProjectTree.read("docs/how-to/troubleshooting.md");
+        ProjectTree.read("docs/operating.md") + ProjectTree.read("docs/troubleshooting.md");
     for (String section : pages.split("\\R#+ ")) {
       BLOCK
           .matcher(section)

@@ -35,7 +35,7 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
 
   /**
    * The kinds of problem in display order, with causes before their effects. {@code
-   * docs/how-to/troubleshooting.md} explains each kind.
+   * docs/troubleshooting.md} explains each kind.
    */
   public enum Kind {
     RESTORE_PENDING(
@@ -47,10 +47,10 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
     RESTORE_CANCELLED(Severity.CRITICAL, "Start all nodes again with empty directories."),
     LEADER_LACKS_RECORDS(
         Severity.CRITICAL,
-        "Keep this node's data, which may be the last good copy. The leader's disk has lost writes or is an old copy; see 'A leader lacks committed records' in docs/how-to/troubleshooting.md."),
+        "Keep this node's data, which may be the last good copy. The leader's disk has lost writes or is an old copy; see 'A leader lacks committed records' in docs/troubleshooting.md."),
     DISK_FAILED(
         Severity.CRITICAL,
-        "Check the disk and its mount, and restart the node. If the data is lost, see \"Replace a node's data directory\" in docs/how-to/troubleshooting.md."),
+        "Check the disk and its mount, and restart the node. If the data is lost, see \"Replace a node's data directory\" in docs/troubleshooting.md."),
     DISK_FULL(
         Severity.CRITICAL,
         "Delete records, or enlarge the disk. The node then continues by itself."),

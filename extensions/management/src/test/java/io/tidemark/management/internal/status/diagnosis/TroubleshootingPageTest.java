@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
  * when a problem kind or an error code is added or renamed.
  */
 class TroubleshootingPageTest {
-  private static final Path PAGE = ProjectTree.path("docs/how-to/troubleshooting.md");
+  private static final Path PAGE = ProjectTree.path("docs/troubleshooting.md");
   private static final Pattern CODE = Pattern.compile("`([A-Z_]{4,})`");
   private static final int FIRST_TIDEMARK_ERROR_CODE = 1_000;
 
