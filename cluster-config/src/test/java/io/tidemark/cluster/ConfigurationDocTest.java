@@ -21,9 +21,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** docs/reference/configuration.md against the files that define the settings. */
+/** docs/settings.md against the files that define the settings. */
 class ConfigurationDocTest {
-  private static final Path PAGE = ProjectTree.path("docs/reference/configuration.md");
+  private static final Path PAGE = ProjectTree.path("docs/settings.md");
 
   private static final String STANDALONE = "## tidemark-standalone.conf";
 
@@ -100,8 +100,8 @@ class ConfigurationDocTest {
     undescribed.removeAll(lines(documented));
     Set<String> wrong = lines(documented);
     wrong.removeAll(lines(defined));
-    assertEquals(Set.of(), undescribed, "settings that docs/reference/configuration.md lacks");
-    assertEquals(Set.of(), wrong, "docs/reference/configuration.md says so, the files do not");
+    assertEquals(Set.of(), undescribed, "settings that docs/settings.md lacks");
+    assertEquals(Set.of(), wrong, "docs/settings.md says so, the files do not");
   }
 
   private static Set<String> lines(Map<String, String> settings) {

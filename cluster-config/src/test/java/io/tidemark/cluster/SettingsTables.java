@@ -14,7 +14,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Generates the tables of docs/reference/configuration.md from the {@code reference.conf} files, so
+ * Generates the tables of docs/settings.md from the {@code reference.conf} files, so
  * that each setting is explained in only one place.
  *
  * <p>An HTML comment in the page marks each table, and lists the paths whose settings belong in it.
@@ -80,7 +80,7 @@ final class SettingsTables {
       return paragraph
           .replaceAll(" (Allowed values:|In Kafka:)", "<br>*$1*")
           .replace("|", "\\|")
-          .replace("](docs/reference/configuration.md#", "](#")
+          .replace("](docs/settings.md#", "](#")
           .replace("](docs/reference/", "](")
           .replace("](docs/", "](../");
     }

@@ -58,7 +58,7 @@ class DocumentedBoundsTest {
   }
 
   private static Stream<MatchResult> rows() {
-    return ROW.matcher(ProjectTree.read(ProjectTree.path("docs/reference/configuration.md")))
+    return ROW.matcher(ProjectTree.read(ProjectTree.path("docs/settings.md")))
         .results();
   }
 
