@@ -14,8 +14,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Generates the tables of docs/settings.md from the {@code reference.conf} files, so
- * that each setting is explained in only one place.
+ * Generates the tables of docs/settings.md from the {@code reference.conf} files, so that each
+ * setting is explained in only one place.
  *
  * <p>An HTML comment in the page marks each table, and lists the paths whose settings belong in it.
  * A setting's description is the first paragraph of the comment directly above it. That paragraph
@@ -81,8 +81,7 @@ final class SettingsTables {
           .replaceAll(" (Allowed values:|In Kafka:)", "<br>*$1*")
           .replace("|", "\\|")
           .replace("](docs/settings.md#", "](#")
-          .replace("](docs/reference/", "](")
-          .replace("](docs/", "](../");
+          .replace("](docs/", "](");
     }
   }
 
@@ -105,7 +104,7 @@ final class SettingsTables {
       result.append('\n').append(table.group(3));
     }
     assertThat(unlisted.stream().map(Setting::path))
-        .as("settings whose paths must be added to a table's marker in configuration.md")
+        .as("settings whose paths must be added to a table's marker in settings.md")
         .isEmpty();
     return table.appendTail(result).toString();
   }

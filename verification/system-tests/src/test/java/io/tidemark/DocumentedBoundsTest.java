@@ -58,8 +58,7 @@ class DocumentedBoundsTest {
   }
 
   private static Stream<MatchResult> rows() {
-    return ROW.matcher(ProjectTree.read(ProjectTree.path("docs/settings.md")))
-        .results();
+    return ROW.matcher(ProjectTree.read(ProjectTree.path("docs/settings.md"))).results();
   }
 
   private static Stream<Documented> boundsOf(MatchResult row) {
