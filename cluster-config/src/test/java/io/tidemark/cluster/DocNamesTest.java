@@ -26,9 +26,9 @@ class DocNamesTest {
 
   @ParameterizedTest
   @CsvSource({
-    "guarantees.md, 60",
-    "internals/architecture.md, 50",
-    "internals/audit.md, 75",
+    "guarantees.md, 5",
+    "internals/architecture.md, 75",
+    "internals/audit.md, 200",
     "internals/reasons.md, 20",
     "internals/verification.md, 25"
   })

@@ -24,8 +24,11 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Keeps the list of what Tidemark changes in Akka, and of the internals that it uses, complete. */
 class HostChangesTest {
   private static final Path PAGE = ProjectTree.path("docs/akka-changes.md");
+  private static final Path ARCHITECTURE = ProjectTree.path("docs/internals/architecture.md");
+  private static final Path AUDIT = ProjectTree.path("docs/internals/audit.md");
   private static final Path EXTENSIONS = ProjectTree.path("extensions");
   private static final String INTERNAL_TYPES = "Akka's internal";
+  private static final String TESTS_OF_SETTINGS = "Changes to Akka's settings";
   private static final String PREFIX = akka.Done.class.getPackageName() + ".";
 
   @ParameterizedTest
@@ -39,7 +42,7 @@ class HostChangesTest {
       })
   void the_reference_page_lists_exactly_the_foreign_settings_that_each_included_file_changes(
       String include) throws IOException {
-    assertThat(listedUnder(include))
+    assertThat(firstColumn(section(PAGE, include)))
         .containsExactlyInAnyOrderElementsOf(
             foreignSettings(ProjectTree.publishedFiles(include).get(0)));
   }
@@ -48,8 +51,12 @@ class HostChangesTest {
   void each_listed_setting_and_internal_type_names_a_test_that_exists() throws IOException {
     assumeTrue(!PREFIX.contains("apache"), "The generated edition leaves some tests out");
     List<Path> tests = ProjectTree.allFiles("Test.java");
+    String settings = section(AUDIT, TESTS_OF_SETTINGS);
+    String types = section(ARCHITECTURE, INTERNAL_TYPES);
 
-    for (String row : matches("(?m)^(\\| `.*)", Files.readString(PAGE)).toList()) {
+    assertThat(firstColumn(settings))
+        .containsExactlyInAnyOrderElementsOf(firstColumn(Files.readString(PAGE)));
+    for (String row : rows(settings + types)) {
       List<String> named = matches("`(\\w+Test\\.\\w+)`", row).toList();
       assertThat(named).as(row).isNotEmpty();
       for (String name : named) {
@@ -88,9 +95,9 @@ class HostChangesTest {
       }
     }
 
-    assertThat(modulesByType.keySet())
-        .containsExactlyInAnyOrderElementsOf(listedUnder(INTERNAL_TYPES));
-    for (String row : matches("(?m)^(\\| `.*)", section(INTERNAL_TYPES)).toList()) {
+    String types = section(ARCHITECTURE, INTERNAL_TYPES);
+    assertThat(modulesByType.keySet()).containsExactlyInAnyOrderElementsOf(firstColumn(types));
+    for (String row : rows(types)) {
       String[] columns = row.split("\\|", -1);
       assertThat(matches("`([^`]+)`", columns[1]).flatMap(it -> modulesByType.get(it).stream()))
           .as("the modules that use %s", columns[1])
@@ -123,15 +130,19 @@ class HostChangesTest {
     return internal;
   }
 
-  /** Returns the names in the first column of the table whose heading begins with this text. */
-  private static List<String> listedUnder(String heading) throws IOException {
-    return matches("(?m)^\\| ([^|]*)", section(heading))
-        .flatMap(it -> matches("`([^`]+)`", it))
-        .toList();
+  /** Returns the rows of the text's tables that begin with a name in code quotes. */
+  private static List<String> rows(String text) {
+    return matches("(?m)^(\\| `.*)", text).toList();
   }
 
-  private static String section(String heading) throws IOException {
-    return Files.readString(PAGE).split("\n## " + heading, -1)[1].split("\n## ", -1)[0];
+  /** Returns the names in the first column of those rows. */
+  private static List<String> firstColumn(String text) {
+    return matches("(?m)^\\| (`[^|]*)", text).flatMap(it -> matches("`([^`]+)`", it)).toList();
+  }
+
+  /** Returns the text between the heading that begins with these words and the next heading. */
+  private static String section(Path page, String heading) throws IOException {
+    return Files.readString(page).split("\n#+ " + heading, -1)[1].split("\n#+ ", -1)[0];
   }
 
   /** Scala compiles a package-private type to a public class, so only its reflection can tell. */
