@@ -148,15 +148,17 @@ class ArchitectureTest {
         .isEmpty();
   }
 
-  /** The reference is exempt, because it lists default settings, some of which name classes. */
+  /** The list of changes in Akka is exempt, because one of its settings names a class. */
   @Test
   void examples_and_guides_mention_no_internal_package() {
     Pattern internal = Pattern.compile("io\\.tidemark(\\.\\w+)*\\.internal\\b");
 
     assertThat(
-            Stream.of("examples", "README.md", "docs/learn", "docs/how-to")
+            Stream.of("examples", "README.md", "docs")
                 .flatMap(
                     path -> ProjectFiles.below(path, "java|scala|md|conf|xml|properties|ya?ml")))
+        .filteredOn(file -> !file.startsWith(ProjectTree.path("docs/internals")))
+        .filteredOn(file -> !file.endsWith("docs/akka-changes.md"))
         .isNotEmpty()
         .filteredOn(file -> internal.matcher(ProjectTree.read(file)).find())
         .isEmpty();
