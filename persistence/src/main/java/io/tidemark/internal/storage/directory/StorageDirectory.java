@@ -47,6 +47,7 @@ public final class StorageDirectory implements AutoCloseable {
   public static final String WRITE_AHEAD = "ahead";
   static final String QUARANTINE = "aside";
   public static final String CLEAN_MARKER = "clean-shutdown";
+  private static final String OUTDATED_MARKER = "checkpoints-outdated";
   private static final String CLOCK = "clock";
   private static final Path KERNEL_BOOT_ID = Path.of("/proc/sys/kernel/random/boot_id");
 
@@ -54,6 +55,8 @@ public final class StorageDirectory implements AutoCloseable {
   private final DirectoryLock lock;
   private final StartCondition startCondition;
   private final boolean earlierRunsFlushed;
+  private final boolean hadCurrentCheckpoints;
+  private volatile boolean areCheckpointsOutdated;
 
   /** The manifest's lines for the logs that are gone or may lack entries. */
   private final List<String> missingLogLines;
@@ -76,6 +79,8 @@ public final class StorageDirectory implements AutoCloseable {
     this.identity = identity;
     this.startCondition = startCondition;
     this.runState = runState;
+    boolean wasMarked = Files.deleteIfExists(path.resolve(OUTDATED_MARKER));
+    this.hadCurrentCheckpoints = startCondition == StartCondition.CLEAN_SHUTDOWN && !wasMarked;
     this.earlierRunsFlushed = runState.unflushedJournals().isEmpty();
   }
 
@@ -390,12 +395,25 @@ public final class StorageDirectory implements AutoCloseable {
     return path.resolve(SNAPSHOTS);
   }
 
+  /** Returns whether the last process shut down gracefully, and left no outdated checkpoints. */
+  public boolean hadCurrentCheckpoints() {
+    return hadCurrentCheckpoints;
+  }
+
+  /** Says whether a clean shutdown must record that state machines' checkpoints are outdated. */
+  public void setCheckpointsOutdated(boolean areOutdated) {
+    areCheckpointsOutdated = areOutdated;
+  }
+
   /**
    * Records a clean shutdown and unlocks the directory. The caller must have flushed everything
    * before.
    */
   public synchronized void markCleanAndClose() throws IOException {
     if (open) {
+      if (areCheckpointsOutdated) {
+        DurableFiles.replace(path.resolve(OUTDATED_MARKER), ByteBuffer.allocate(0));
+      }
       DurableFiles.replace(path.resolve(CLEAN_MARKER), ByteBuffer.allocate(0));
       close();
     }
