@@ -268,7 +268,10 @@ public final class MachineType<E, S> {
             settings.withCompatibility(
                 settings
                     .compatibility()
-                    .afterSchemaChange(change.version, change.allowsStateChanges)))
+                    .afterSchemaChange(
+                        change.version,
+                        change.keepsHashesReproducible(),
+                        change.allowsStateChanges)))
         .withVersion(Math.max(settings.version(), change.version));
   }
 

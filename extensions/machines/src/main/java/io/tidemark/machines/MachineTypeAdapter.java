@@ -10,6 +10,7 @@ import io.tidemark.machines.internal.codec.schema.StructuralEquality;
 import io.tidemark.machines.internal.codec.schema.TypeIntrospection;
 import io.tidemark.machines.internal.core.model.MachineSettings;
 import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.reflect.FormerClasses;
 import io.tidemark.machines.internal.reflect.StateFingerprint;
 import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.util.ArrayList;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +47,8 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
 
   /** The codecs for replies, by the class of the command or query. */
   private final Map<Class<?>, ValueCodec> replyCodecs = new HashMap<>();
+
+  private final Map<Integer, FormerClasses> classesByVersion = new ConcurrentHashMap<>();
 
   /**
    * Creates the type's codecs, and throws if a declared class or the empty state cannot be stored.
@@ -112,6 +116,12 @@ final class MachineTypeAdapter<E, S> implements MachineTypeLogic<S> {
   @Override
   public ValueConverters converters() {
     return handlers.schemaHistory().converters();
+  }
+
+  @Override
+  public FormerClasses classesOf(int version) {
+    return classesByVersion.computeIfAbsent(
+        version, it -> handlers.schemaHistory().after(it).formerClasses());
   }
 
   @Override

@@ -162,6 +162,11 @@ public final class SchemaChange {
     return new SchemaChange(version, steps, /* allowsStateChanges= */ true);
   }
 
+  /** Without steps, a change stands for differences that only a serializer knows. */
+  boolean keepsHashesReproducible() {
+    return !steps.isEmpty() && steps.stream().allMatch(SchemaChangeStep::keepsHashesReproducible);
+  }
+
   private SchemaChange withStep(SchemaChangeStep step) {
     return new SchemaChange(
         version, Stream.concat(steps.stream(), Stream.of(step)).toList(), allowsStateChanges);

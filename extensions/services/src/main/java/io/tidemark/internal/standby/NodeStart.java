@@ -5,10 +5,12 @@ package io.tidemark.internal.standby;
  * so the release check needs this to tell whether it has covered the records of the previous
  * process (M27).
  *
- * @param timestampMs when the actor system started, in ms since the epoch
- * @param followsGracefulShutdown false after a crash, and with a new storage directory
+ * @param timestampMs records before this time, in ms since the epoch, may precede the start. It is
+ *     {@link Long#MAX_VALUE} unless the storage directory is new, so that a wrong clock hides none
+ * @param hasCurrentSamples false after a crash, after a shutdown that could not write all
+ *     checkpoints, and with a new storage directory
  */
-public record NodeStart(long timestampMs, boolean followsGracefulShutdown) {
+public record NodeStart(long timestampMs, boolean hasCurrentSamples) {
   /** For tests and simulations: a start that precedes all records. */
   public static final NodeStart BEFORE_ALL_RECORDS = new NodeStart(Long.MIN_VALUE, true);
 }

@@ -15,10 +15,10 @@ import io.tidemark.machines.internal.core.model.TimerRecord;
 import io.tidemark.machines.internal.core.state.MachineStore;
 import io.tidemark.machines.internal.core.state.MachineWriter;
 import io.tidemark.machines.internal.core.timers.TimerScheduler;
+import io.tidemark.machines.internal.reflect.StateChangeHash;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -144,7 +144,7 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
   private record CommandEffects<S>(
       List<Payload> events,
       List<MachineState<S>> states,
-      List<OptionalInt> changeHashes,
+      List<StateChangeHash.Result> changeHashes,
       Deletion deletion,
       List<ListRecord> listChanges,
       List<TimerRecord> timers,
@@ -169,7 +169,7 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
     MachineLogic.Decision<S> decision =
         logic.decide(machine.requireState(), command, commandContext);
     List<MachineState<S>> states = new ArrayList<>(decision.events().size());
-    List<OptionalInt> changeHashes = new ArrayList<>(decision.events().size());
+    List<StateChangeHash.Result> changeHashes = new ArrayList<>(decision.events().size());
     MachineState<S> after = machine;
     for (Payload event : decision.events()) {
       MachineState<S> before = after;

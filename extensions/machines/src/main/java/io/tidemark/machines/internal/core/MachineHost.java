@@ -348,7 +348,7 @@ public final class MachineHost<S> implements ReplicatedState {
 
   @Override
   public int codeVersion() {
-    return logic.settings().version();
+    return store.acceptedVersion();
   }
 
   @Override
@@ -402,6 +402,10 @@ public final class MachineHost<S> implements ReplicatedState {
    */
   @Override
   public String checkpointSchema() {
-    return codeVersion() + "/" + logic.settings().keyHashBits() + "/" + logic.schemaFingerprint();
+    return logic.settings().version()
+        + "/"
+        + logic.settings().keyHashBits()
+        + "/"
+        + logic.schemaFingerprint();
   }
 }

@@ -2,6 +2,7 @@ package io.tidemark.machines.internal.reflect;
 
 import akka.util.ByteString;
 import java.util.Arrays;
+import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -20,45 +21,91 @@ import org.jspecify.annotations.Nullable;
  * its path, such as {@code balances["anna"].cents}. The result is the sum after the event minus the
  * sum before it. Objects that both states share cancel out and are never visited, so the cost
  * depends on the size of the change, and not on that of the state. A list's positions are not part
- * of the path, because removing the first element would change all the other terms.
+ * of the path, because removing the first element would change all the other terms. A second sum
+ * has a term for the first element of each list, so that a reversed list, or an element that is
+ * added at the other end, is noticed at a constant cost.
  *
  * <p>Invariant: the result depends only on the contents of the two states, and not on the classes
  * of their collections or on which objects they share. Those decide only whether there is a result.
  */
 public final class StateChangeHash {
+  /**
+   * The hashes of one change. Either is missing if computing it would cost too much.
+   *
+   * @param order 16 bits that cover which elements begin the changed lists
+   */
+  public record Result(OptionalInt contents, OptionalInt order) {
+    public static final Result NONE = new Result(OptionalInt.empty(), OptionalInt.empty());
+
+    /** Returns whether a hash that both results have differs. */
+    public boolean contradicts(Result other) {
+      return differ(contents, other.contents) || differ(order, other.order);
+    }
+
+    private static boolean differ(OptionalInt one, OptionalInt other) {
+      return one.isPresent() && other.isPresent() && !one.equals(other);
+    }
+  }
+
   private static final int MAX_STEPS = 1 << 18;
   private static final int MAX_DEPTH = 100;
   private static final int BYTES_PER_STEP = 16;
 
   private final ValueConverters converters;
   private final WorkBudget budget = new WorkBudget(MAX_STEPS);
+  private final FormerClasses classes;
   private int depth;
+  private long order;
+  private boolean isOrderKnown = true;
 
   /** Whether the current value is stored with its class name, as in {@link StateFingerprint}. */
   private boolean hashesClassName = true;
 
-  private StateChangeHash(ValueConverters converters) {
+  private StateChangeHash(ValueConverters converters, FormerClasses classes) {
+    this.classes = classes;
     this.converters = converters;
   }
 
-  /** Returns the hash of the difference, or nothing if finding the difference costs too much. */
-  public static OptionalInt of(Object before, Object after, ValueConverters converters) {
+  /** Returns the hashes of the difference, as a version with the given classes computes them. */
+  public static Result of(
+      Object before, Object after, ValueConverters converters, FormerClasses classes) {
     try {
-      long hash = new StateChangeHash(converters).change(1, before, after);
-      return OptionalInt.of(Long.hashCode(hash));
+      StateChangeHash hasher = new StateChangeHash(converters, classes);
+      long contents = hasher.change(1, before, after);
+      return new Result(
+          OptionalInt.of(Long.hashCode(contents)),
+          hasher.isOrderKnown ? OptionalInt.of((short) hasher.order) : OptionalInt.empty());
     } catch (WorkBudget.ExceededException e) {
-      return OptionalInt.empty();
+      return Result.NONE;
     }
   }
 
   /** Returns the terms of {@code after} minus those of {@code before}. Null has no terms. */
   private long change(long path, @Nullable Object before, @Nullable Object after) {
+    if (before == after) {
+      return 0;
+    }
+    return changeOfValue(
+        path,
+        before == null ? null : classes.valueOf(before),
+        after == null ? null : classes.valueOf(after));
+  }
+
+  /** Returns the terms of a key or an entry, whose order is left out because its sign is open. */
+  private long termsOf(long path, @Nullable Object value) {
+    long previousOrder = order;
+    long terms = change(path, null, value);
+    order = previousOrder;
+    return terms;
+  }
+
+  private long changeOfValue(long path, @Nullable Object before, @Nullable Object after) {
     Object either = after == null ? before : after;
     if (before == after || either == null) {
       return 0;
     }
     if (before != null && after != null && !areComparable(before, after)) {
-      return change(path, before, null) + change(path, null, after);
+      return changeOfValue(path, before, null) + changeOfValue(path, null, after);
     }
     budget.spend();
     if (converters.isOpaque(either)) {
@@ -80,7 +127,9 @@ public final class StateChangeHash {
                   ? scalarTerm(path, after) - scalarTerm(path, before)
                   : changeOfElements(path, before, after);
           case PRODUCT -> changeOfProduct(path, either, before, after, layout);
-          case FIELDS -> changeOfFields(path, either, before, after, layout.fields());
+          case FIELDS ->
+              changeOfFields(
+                  path, either, before, after, classes.fieldsOf(either.getClass(), layout));
         };
     depth--;
     return hash;
@@ -147,8 +196,7 @@ public final class StateChangeHash {
 
   private long entryTerms(long path, @Nullable Object value) {
     return value instanceof Map.Entry<?, ?> entry
-        ? change(extend(path, 1), null, entry.getKey())
-            + change(extend(path, 2), null, entry.getValue())
+        ? termsOf(extend(path, 1), entry.getKey()) + termsOf(extend(path, 2), entry.getValue())
         : 0;
   }
 
@@ -159,6 +207,7 @@ public final class StateChangeHash {
     if (CollectionParts.isMap(after == null ? before : after)) {
       return changeOfEntries(path, removed, added);
     }
+    hashFirstElements(path, before, after);
     long elementPath = extend(path, 0);
     long hash = (added.size() - removed.size()) * elementPath;
     // Any pairs give the same sum, but an element probably shares most with its replacement.
@@ -172,20 +221,48 @@ public final class StateChangeHash {
     return hash;
   }
 
+  private void hashFirstElements(long path, @Nullable Object before, @Nullable Object after) {
+    Object oldFirst = firstOf(before);
+    Object newFirst = firstOf(after);
+    if (oldFirst != newFirst) {
+      order += orderTerm(path, newFirst) - orderTerm(path, oldFirst);
+    }
+  }
+
+  private long orderTerm(long path, @Nullable Object first) {
+    return extend(path, StateFingerprint.ofElement(first, hashesClassName, converters, classes));
+  }
+
+  /** Returns the first element of a sequence, or null if it is empty or no sequence. */
+  private @Nullable Object firstOf(@Nullable Object collection) {
+    return switch (collection) {
+      case List<?> list -> list.isEmpty() ? null : list.get(0);
+      case Deque<?> deque -> deque.peekFirst();
+      case Object[] array -> array.length == 0 ? null : array[0];
+      case scala.collection.immutable.Queue<?> _ -> {
+        // Such a queue may have to walk through all its elements to find the first.
+        isOrderKnown = false;
+        yield null;
+      }
+      case scala.collection.Seq<?> sequence -> sequence.isEmpty() ? null : sequence.head();
+      case null, default -> null;
+    };
+  }
+
   /** Compares the values of equal keys, which may be large collections with a small change. */
   private long changeOfEntries(
       long path, List<CollectionParts.Item> removed, List<CollectionParts.Item> added) {
     long hash = 0;
     Map<Long, CollectionParts.Item> removedByPath = new HashMap<>();
     for (CollectionParts.Item entry : removed) {
-      long entryPath = extend(path, change(1, null, entry.key()));
+      long entryPath = extend(path, termsOf(1, entry.key()));
       hash -= entryPath;
       if (removedByPath.putIfAbsent(entryPath, entry) != null) {
         hash += change(entryPath, entry.value(), null);
       }
     }
     for (CollectionParts.Item entry : added) {
-      long entryPath = extend(path, change(1, null, entry.key()));
+      long entryPath = extend(path, termsOf(1, entry.key()));
       CollectionParts.Item replaced = removedByPath.remove(entryPath);
       hash +=
           entryPath + change(entryPath, replaced == null ? null : replaced.value(), entry.value());
@@ -205,13 +282,21 @@ public final class StateChangeHash {
     scala.Product product = (scala.Product) either;
     boolean wrapsSealedType = hashesClassName && either.getClass().getName().startsWith("scala.");
     boolean isNamed =
-        hashesClassName || either instanceof scala.util.Either || product.productArity() == 0;
-    long hash = isNamed ? changeOfName(path, product.productPrefix(), before, after) : 0;
+        hashesClassName || either instanceof scala.util.Either || classes.hadNoFields(product);
+    long hash =
+        isNamed
+            ? changeOfName(
+                path, classes.nameOf(either.getClass(), product.productPrefix()), before, after)
+            : 0;
     for (int i = 0; i < product.productArity(); i++) {
       String name = product.productElementName(i);
+      String hashedName = classes.fieldNameOf(either.getClass(), name);
+      if (hashedName == null) {
+        continue;
+      }
       hash +=
           changeOfField(
-              extend(path, name.hashCode()),
+              extend(path, hashedName.hashCode()),
               before instanceof scala.Product it ? it.productElement(i) : null,
               after instanceof scala.Product it ? it.productElement(i) : null,
               wrapsSealedType || layout.fieldHoldsSealedType(name));
@@ -226,7 +311,9 @@ public final class StateChangeHash {
       @Nullable Object after,
       List<ClassLayout.FieldLayout> fields) {
     boolean isNamed = (hashesClassName || fields.isEmpty()) && either instanceof Record;
-    long hash = isNamed ? changeOfName(path, either.getClass().getSimpleName(), before, after) : 0;
+    Class<?> type = either.getClass();
+    long hash =
+        isNamed ? changeOfName(path, classes.nameOf(type, type.getSimpleName()), before, after) : 0;
     for (ClassLayout.FieldLayout field : fields) {
       hash +=
           changeOfField(

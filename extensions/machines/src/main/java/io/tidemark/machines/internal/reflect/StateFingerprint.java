@@ -53,8 +53,10 @@ public final class StateFingerprint {
   private boolean hasSkipped;
 
   private final ValueConverters converters;
+  private final FormerClasses classes;
 
-  private StateFingerprint(int maxValues, ValueConverters converters) {
+  private StateFingerprint(int maxValues, ValueConverters converters, FormerClasses classes) {
+    this.classes = classes;
     budget = maxValues;
     this.converters = converters;
   }
@@ -70,7 +72,23 @@ public final class StateFingerprint {
    * @param eventCount the number of events applied to the state machine, which selects the budget
    */
   public static int of(Object state, long eventCount, ValueConverters converters) {
-    return new StateFingerprint(budgetAfter(eventCount), converters).visit(state);
+    return of(state, eventCount, converters, FormerClasses.CURRENT);
+  }
+
+  /** Returns the fingerprint that a version with the given classes computed for the same state. */
+  public static int of(
+      Object state, long eventCount, ValueConverters converters, FormerClasses classes) {
+    return new StateFingerprint(budgetAfter(eventCount), converters, classes).visit(state);
+  }
+
+  /** Hashes one element of a collection, with the smaller budget. */
+  static int ofElement(
+      @Nullable Object element,
+      boolean hashesClassName,
+      ValueConverters converters,
+      FormerClasses classes) {
+    return new StateFingerprint(DEFAULT_BUDGET, converters, classes)
+        .visitField(element, hashesClassName);
   }
 
   private static int budgetAfter(long eventCount) {
@@ -86,7 +104,8 @@ public final class StateFingerprint {
 
   /** Returns whether the fingerprint after this number of events leaves out a part of the state. */
   public static boolean isPartial(Object state, long eventCount, ValueConverters converters) {
-    StateFingerprint fingerprint = new StateFingerprint(budgetAfter(eventCount), converters);
+    StateFingerprint fingerprint =
+        new StateFingerprint(budgetAfter(eventCount), converters, FormerClasses.CURRENT);
     fingerprint.visit(state);
     return fingerprint.hasSkipped;
   }
@@ -115,7 +134,7 @@ public final class StateFingerprint {
       return 0;
     }
     depth++;
-    int hash = value == null ? 0 : hashOf(value);
+    int hash = value == null ? 0 : hashOf(classes.valueOf(value));
     depth--;
     return hash;
   }
@@ -171,7 +190,7 @@ public final class StateFingerprint {
       case ENTRY -> hashEntry((Map.Entry<?, ?>) value);
       case SCALA_COLLECTION -> hashScalaCollection((scala.collection.Iterable<?>) value);
       case PRODUCT -> hashProduct((scala.Product) value, layout);
-      case FIELDS -> hashFields(value, layout.fields());
+      case FIELDS -> hashFields(value, classes.fieldsOf(value.getClass(), layout));
     };
   }
 
@@ -258,16 +277,19 @@ public final class StateFingerprint {
     // class names are stored.
     boolean wrapsSealedType = hashesClassName && value.getClass().getName().startsWith("scala.");
     int hash =
-        hashesClassName || value instanceof scala.util.Either || value.productArity() == 0
-            ? value.productPrefix().hashCode()
+        hashesClassName || value instanceof scala.util.Either || classes.hadNoFields(value)
+            ? classes.nameOf(value.getClass(), value.productPrefix()).hashCode()
             : 0;
     for (int i = 0; i < value.productArity(); i++) {
       String name = value.productElementName(i);
-      hash +=
-          combineNameAndValue(
-              name.hashCode(),
-              visitField(
-                  value.productElement(i), wrapsSealedType || layout.fieldHoldsSealedType(name)));
+      String hashedName = classes.fieldNameOf(value.getClass(), name);
+      if (hashedName != null) {
+        hash +=
+            combineNameAndValue(
+                hashedName.hashCode(),
+                visitField(
+                    value.productElement(i), wrapsSealedType || layout.fieldHoldsSealedType(name)));
+      }
     }
     return hash;
   }
@@ -275,7 +297,7 @@ public final class StateFingerprint {
   private int hashFields(Object value, List<ClassLayout.FieldLayout> fields) {
     int hash =
         (hashesClassName || fields.isEmpty()) && value instanceof Record
-            ? value.getClass().getSimpleName().hashCode()
+            ? classes.nameOf(value.getClass(), value.getClass().getSimpleName()).hashCode()
             : 0;
     for (int i = 0; i < fields.size(); i++) {
       ClassLayout.FieldLayout field = fields.get(i);

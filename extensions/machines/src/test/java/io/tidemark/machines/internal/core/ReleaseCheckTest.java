@@ -17,6 +17,8 @@ import java.util.Map;
 import java.util.function.BiFunction;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
@@ -68,13 +70,17 @@ class ReleaseCheckTest {
                 .addField(Book.class, "currency", "EUR"));
   }
 
-  /** Changes only the order of a large list, which the hashes in events do not cover. */
+  /** Changes only the order inside a large list, which the hashes in events do not cover. */
   private static MachineType<Paid, Object> rotating(int distance) {
+    return rotating(distance, /* fromIndex= */ 1);
+  }
+
+  private static MachineType<Paid, Object> rotating(int distance, int fromIndex) {
     return type(
         new Ledger(LongStream.range(0, LARGE).boxed().toList()),
         (ledger, _) -> {
           List<Long> rotated = new ArrayList<>(ledger.balances());
-          Collections.rotate(rotated, distance);
+          Collections.rotate(rotated.subList(fromIndex, LARGE), distance);
           return new Ledger(rotated);
         });
   }
@@ -88,6 +94,38 @@ class ReleaseCheckTest {
     return type(
         new Accounts(opened),
         (all, amount) -> new Accounts(all.cents().plus(7L, all.cents().get(7L) - amount - fee)));
+  }
+
+  record Card(long cents, String note) {}
+
+  record CardInEuros(long euros) {}
+
+  record Purse(long cents) {}
+
+  private static MachineType<Paid, Object> cards() {
+    return type(new Card(0, ""), (card, amount) -> new Card(card.cents() + amount, "paid"));
+  }
+
+  /** A later release of {@link #cards}, without the note that the old hashes include. */
+  private static MachineType<Paid, Object> purses(long bonus) {
+    return type(new Purse(0), (purse, amount) -> new Purse(purse.cents() + amount + bonus))
+        .withSchemaChange(
+            SchemaChange.toVersion(2)
+                .renameClass("Card", Purse.class)
+                .removeField(Purse.class, "note", String.class, ""));
+  }
+
+  /** A later release, which counts the euros of {@link CardInEuros} in cents. */
+  private static MachineType<Paid, Object> convertedPurses(long bonus) {
+    return type(new Purse(0), (purse, euros) -> new Purse(purse.cents() + 100 * (euros + bonus)))
+        .withSchemaChange(
+            SchemaChange.toVersion(2)
+                .renameClass("CardInEuros", Purse.class)
+                .convert(
+                    CardInEuros.class,
+                    Purse.class,
+                    it -> new Purse(100 * it.euros()),
+                    it -> new CardInEuros(it.cents() / 100)));
   }
 
   private void pay(long amount) {
@@ -160,6 +198,106 @@ class ReleaseCheckTest {
 
     assertThat(deployAfterCrash(ledgers(LARGE, 1).withVersion(2))).isEqualTo(FAILED);
     assertThat(deployAfterCrash(books(LARGE, 0))).isEqualTo(PASSED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, LARGE})
+  void after_a_crash_a_changed_handler_fails_the_check_although_fields_are_renamed_and_added(
+      int size) {
+    payWith(ledgers(size, 0));
+
+    assertThat(deployAfterCrash(books(size, 1))).isEqualTo(FAILED);
+    assertThat(partition.run("anna", new Pay(1)).reason()).contains("new event class");
+    assertThat(deployAfterCrash(books(size, 0))).isEqualTo(PASSED);
+    pay(1);
+  }
+
+  @Test
+  void after_a_crash_a_conversion_passes_the_check_only_with_an_unchanged_handler() {
+    payWith(type(new CardInEuros(0), (card, euros) -> new CardInEuros(card.euros() + euros)));
+
+    assertThat(deployAfterCrash(convertedPurses(1))).isEqualTo(FAILED);
+    assertThat(deployAfterCrash(convertedPurses(0))).isEqualTo(PASSED);
+  }
+
+  @Test
+  void after_a_crash_a_state_that_a_removed_field_makes_unverifiable_is_never_served() {
+    payWith(cards());
+
+    partition.lead(purses(1));
+    assertThat(partition.host.codeVersion()).isOne();
+    assertThat(partition.run("anna", new Pay(1)).reason())
+        .contains("stop it gracefully", "tidemark.skip-release-check");
+    partition.settle();
+
+    assertThat(partition.host.releaseCheckStatus()).isEqualTo(FAILED);
+    assertThat(partition.host.codeVersion()).isOne();
+  }
+
+  @Test
+  void a_removed_field_passes_the_check_with_a_sample_and_after_each_later_crash() {
+    payWith(cards());
+
+    assertThat(deploy(purses(0))).isEqualTo(PASSED);
+    assertThat(partition.host.codeVersion()).isEqualTo(2);
+    partition.lead(purses(0), partition.takeSample(), /* isGraceful= */ false);
+    partition.settle();
+    assertThat(partition.host.releaseCheckStatus()).isEqualTo(PASSED);
+
+    partition.committedVersion = 2;
+    assertThat(deployAfterCrash(purses(0))).isEqualTo(PASSED);
+    pay(1);
+  }
+
+  @Test
+  void after_a_crash_a_removed_field_passes_the_check_if_it_was_empty() {
+    payWith(type(new Card(0, ""), (card, amount) -> new Card(card.cents() + amount, "")));
+
+    assertThat(deployAfterCrash(purses(1))).isEqualTo(FAILED);
+    assertThat(deployAfterCrash(purses(0))).isEqualTo(PASSED);
+  }
+
+  @Test
+  void a_removed_field_in_a_state_that_is_too_large_for_the_sample_fails_the_check() {
+    String note = "x".repeat(3 << 20);
+    payWith(type(new Card(0, ""), (card, amount) -> new Card(card.cents() + amount, note)));
+    // A snapshot tells how large the state is, and the last payment follows it.
+    while (partition.host.status().snapshots() == 0) {
+      pay(100);
+    }
+    pay(100);
+
+    assertThat(deploy(purses(1))).isEqualTo(FAILED);
+  }
+
+  @Test
+  void a_change_without_steps_stands_for_a_difference_that_no_step_describes() {
+    payWith(type(new CardInEuros(0), (card, euros) -> new CardInEuros(card.euros() + euros)));
+    var undeclared =
+        type(new CardInEuros(0), (card, euros) -> new CardInEuros(card.euros() + euros + 1))
+            .withSchemaChange(SchemaChange.toVersion(2));
+
+    assertThat(deployAfterCrash(undeclared)).isEqualTo(FAILED);
+    assertThat(partition.run("anna", new Pay(1)).reason()).contains("has no steps");
+  }
+
+  @Test
+  void after_a_crash_a_large_list_that_begins_with_another_element_fails_the_check() {
+    payWith(rotating(1, /* fromIndex= */ 0));
+
+    assertThat(deployAfterCrash(rotating(2, /* fromIndex= */ 0))).isEqualTo(FAILED);
+    assertThat(deployAfterCrash(rotating(1, /* fromIndex= */ 0))).isEqualTo(PASSED);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, LARGE})
+  void an_older_version_does_not_serve_a_state_that_a_newer_one_has_confirmed_differently(
+      int size) {
+    payWith(ledgers(size, 1).withVersion(3));
+
+    assertThat(deployAfterCrash(ledgers(size, 0))).isEqualTo(FAILED);
+    assertThat(partition.run("anna", new Pay(1)).reason()).contains("which ran version 3");
+    assertThat(deployAfterCrash(ledgers(size, 1))).isEqualTo(PASSED);
   }
 
   @Test
@@ -322,7 +460,7 @@ class ReleaseCheckTest {
 
   @Test
   void a_large_state_that_differs_from_a_newer_versions_is_noticed_at_its_snapshot() {
-    assertThat(divergencesAtSnapshot(ledgers(LARGE, 1).withVersion(2), ledgers(LARGE, 0))).isOne();
+    assertThat(divergencesAtSnapshot(rotating(2).withVersion(2), rotating(1))).isOne();
   }
 
   @Test

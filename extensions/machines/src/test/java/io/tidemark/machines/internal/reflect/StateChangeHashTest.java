@@ -118,7 +118,37 @@ class StateChangeHashTest {
   }
 
   private static OptionalInt hash(Object before, Object after) {
-    return StateChangeHash.of(before, after, ValueConverters.NONE);
+    return hashes(before, after).contents();
+  }
+
+  private static StateChangeHash.Result hashes(Object before, Object after) {
+    return StateChangeHash.of(before, after, ValueConverters.NONE, FormerClasses.CURRENT);
+  }
+
+  @Test
+  void the_order_hash_tells_the_ends_of_a_list_apart_whatever_its_class_is() {
+    PSequence<Integer> vector = TreePVector.from(List.of(1, 2, 3));
+    StateChangeHash.Result prepended = hashes(vector, vector.plus(0, 9));
+    var linked = CollectionConverters.asScala(List.of(1, 2, 3)).toList();
+
+    assertThat(prepended.contradicts(hashes(vector, vector.plus(9)))).isTrue();
+    assertThat(prepended)
+        .isEqualTo(hashes(List.of(1, 2, 3), List.of(9, 1, 2, 3)))
+        .isEqualTo(hashes(linked, linked.$colon$colon(9)));
+  }
+
+  @Test
+  void the_order_hash_of_nested_lists_does_not_depend_on_shared_objects() {
+    List<Integer> key = List.of(1, 2);
+    List<Integer> inner = List.of(3, 4);
+
+    assertThat(hashes(Map.of(key, List.of(inner)), Map.of(key, List.of(inner, List.of(5)))))
+        .isEqualTo(
+            hashes(
+                Map.of(List.of(1, 2), List.of(List.of(3, 4))),
+                Map.of(List.of(1, 2), List.of(List.of(3, 4), List.of(5)))));
+    assertThat(hashes(Map.of(key, 1), Map.of(key, 1)))
+        .isEqualTo(hashes(Map.of(key, 1), Map.of(List.of(1, 2), 1)));
   }
 
   /** Returns the same contents in another class and order, as a restored snapshot may have them. */
@@ -257,5 +287,6 @@ class StateChangeHashTest {
 
     assertThat(hash(before, after)).hasValue(1356139525);
     assertThat(hash(List.of("a", "b"), List.of("b", 2.5, true))).hasValue(349805613);
+    assertThat(hashes(List.of("a", "b"), List.of("b", "a")).order()).hasValue(-25104);
   }
 }

@@ -5,6 +5,7 @@ import io.tidemark.machines.internal.core.model.MachineLogic.Context;
 import io.tidemark.machines.internal.core.model.MachineLogic.Decision;
 import io.tidemark.machines.internal.core.model.MachineSettings;
 import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.reflect.FormerClasses;
 import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.nio.charset.StandardCharsets;
 import java.util.Map;
@@ -34,6 +35,11 @@ record CheckedMachineLogic<S>(
   @Override
   public ValueConverters converters() {
     return logic.converters();
+  }
+
+  @Override
+  public FormerClasses classesOf(int version) {
+    return logic.classesOf(version);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.tidemark.machines.internal.codec.schema;
 
 import java.util.function.UnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,6 +15,22 @@ public sealed interface SchemaChangeStep {
 
   /** Returns the class that this change applies to. */
   Class<?> type();
+
+  /**
+   * Returns whether the hashes of older states can always be reproduced. They cannot if the old
+   * values are gone, or if the step's names may differ from those of the hashed fields.
+   */
+  default boolean keepsHashesReproducible() {
+    return switch (this) {
+      case RenamedClass _, EmptyState _ -> true;
+      case RemovedField _, Converted _ -> false;
+      case AddedField _, RenamedField _ ->
+          (type().isEnum() || !EnumConstants.isEnum(type()))
+              && Stream.of(type().getDeclaredFields())
+                  .allMatch(
+                      it -> ObjectInstantiator.jsonNameOf(it, it.getName()).equals(it.getName()));
+    };
+  }
 
   /** A new field, which gets {@code value} when older data is read. */
   record AddedField(int version, Class<?> type, String name, @Nullable Object value)

@@ -1,6 +1,7 @@
 package io.tidemark.machines.internal.codec.schema;
 
 import com.fasterxml.jackson.databind.JavaType;
+import io.tidemark.machines.internal.reflect.FormerClasses;
 import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -82,6 +83,27 @@ public record SchemaHistory(List<SchemaChangeStep> steps, ValueConverters conver
   public SchemaHistory after(int version) {
     return new SchemaHistory(
         steps.stream().filter(it -> it.version() > version).toList(), converters);
+  }
+
+  /** Returns the classes as they were before all of these steps. */
+  public FormerClasses formerClasses() {
+    FormerClasses classes = new FormerClasses();
+    for (SchemaChangeStep step : steps.reversed()) {
+      switch (step) {
+        case SchemaChangeStep.RenamedClass it -> classes.undoRenamedClass(it.type(), it.from());
+        case SchemaChangeStep.RenamedField it ->
+            classes.undoRenamedField(it.type(), it.from(), it.to());
+        case SchemaChangeStep.AddedField it -> classes.undoAddedField(it.type(), it.name());
+        case SchemaChangeStep.Converted _,
+            SchemaChangeStep.RemovedField _,
+            SchemaChangeStep.EmptyState _ -> {}
+      }
+    }
+    // Conversions come last, because the copy of a former class inherits that class's former name.
+    stepsOfKind(SchemaChangeStep.Converted.class)
+        .reversed()
+        .forEach(it -> classes.undoConversion(it.from(), it.type(), it.down()));
+    return classes;
   }
 
   /** Returns the steps that change the JSON of a class, newest first. */

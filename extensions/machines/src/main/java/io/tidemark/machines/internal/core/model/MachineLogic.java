@@ -1,5 +1,6 @@
 package io.tidemark.machines.internal.core.model;
 
+import io.tidemark.machines.internal.reflect.FormerClasses;
 import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.util.List;
 import java.util.Map;
@@ -58,6 +59,11 @@ public interface MachineLogic<S> {
    */
   default ValueConverters converters() {
     return ValueConverters.NONE;
+  }
+
+  /** Returns the classes of the state as an earlier version of the type had them. */
+  default FormerClasses classesOf(int version) {
+    return FormerClasses.CURRENT;
   }
 
   /**

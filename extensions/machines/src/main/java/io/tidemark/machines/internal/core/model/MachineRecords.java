@@ -6,6 +6,7 @@ import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.format.StreamLinkHeader;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.record.encoding.Varint;
+import io.tidemark.machines.internal.reflect.StateChangeHash;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -77,10 +78,12 @@ public final class MachineRecords {
    * save space, it shares the header that links to the previous record.
    *
    * @param version the version of the state machine type that the leader ran
-   * @param changeHash the hash of what the event has changed, if the fingerprint covers only a part
-   *     of the state. It comes last, where a node that does not know it ignores it
+   * @param sameClassesSince the oldest version that is known to compute the same hashes
+   * @param changeHash the hashes of what the event has changed, if the fingerprint covers only a
+   *     part of the state
    */
-  public record StateCheck(int version, int fingerprint, OptionalInt changeHash) {}
+  public record StateCheck(
+      int version, int sameClassesSince, int fingerprint, StateChangeHash.Result changeHash) {}
 
   private MachineRecords() {}
 
@@ -124,9 +127,15 @@ public final class MachineRecords {
    */
   public static List<Header> eventHeaders(StreamLinkHeader link, String type, StateCheck check) {
     ByteBuffer fields =
-        link.encode(2 * Integer.BYTES + Varint.MAX_INT_BYTES).putInt(check.fingerprint());
+        link.encode(2 * Integer.BYTES + Varint.MAX_INT_BYTES + Short.BYTES + Byte.BYTES)
+            .putInt(check.fingerprint());
     Varint.put(fields, check.version());
-    check.changeHash().ifPresent(fields::putInt);
+    // Older nodes ignore the remaining fields. Their sizes of 4, 2 and 1 tell which are present.
+    check.changeHash().contents().ifPresent(fields::putInt);
+    check.changeHash().order().ifPresent(it -> fields.putShort((short) it));
+    if (check.sameClassesSince() < check.version()) {
+      fields.put((byte) Math.min(check.version() - check.sameClassesSince(), Byte.MAX_VALUE));
+    }
     return List.of(
         new Header(EVENT_TYPE_HEADER, key(type)),
         new Header(KeepFromHeader.KEEP_ALL, fields.flip()));
@@ -138,12 +147,17 @@ public final class MachineRecords {
     int fingerprint = fields.readFixedInt();
     int version = (int) fields.readVarlong();
     ByteBuffer rest = fields.remainingBytes();
-    return new StateCheck(
-        version,
-        fingerprint,
-        rest.remaining() < Integer.BYTES
-            ? OptionalInt.empty()
-            : OptionalInt.of(rest.getInt(rest.position())));
+    StateChangeHash.Result changeHash = StateChangeHash.Result.NONE;
+    if (rest.remaining() >= Integer.BYTES) {
+      changeHash =
+          new StateChangeHash.Result(
+              OptionalInt.of(rest.getInt()),
+              rest.remaining() >= Short.BYTES
+                  ? OptionalInt.of(rest.getShort())
+                  : OptionalInt.empty());
+    }
+    int sameClassesSince = rest.hasRemaining() ? version - rest.get() : version;
+    return new StateCheck(version, sameClassesSince, fingerprint, changeHash);
   }
 
   /**

@@ -110,15 +110,16 @@ public record MachineSettings(
    * newer version, the answer is no, because its declarations are unknown here.
    */
   public boolean expectsSameStatesAs(int otherVersion) {
-    return isOwnOrEarlierVersionSince(compatibility.sameStatesSince(), otherVersion);
+    return compatibility.sameStatesSince() <= otherVersion && otherVersion <= version;
   }
 
-  /** Like {@link #expectsSameStatesAs}, but the states must also have the same hashes. */
-  public boolean expectsSameFingerprintsAs(int otherVersion) {
-    return isOwnOrEarlierVersionSince(compatibility.sameClassesSince(), otherVersion);
-  }
-
-  private boolean isOwnOrEarlierVersionSince(int oldestVersion, int otherVersion) {
-    return otherVersion == version || (oldestVersion <= otherVersion && otherVersion < version);
+  /**
+   * Returns whether to compare the hashes in an event. Those of a newer version count if it has no
+   * schema change that is unknown here, unless the operator has accepted a rollback's differences.
+   */
+  public boolean comparesHashesOf(MachineRecords.StateCheck check) {
+    return check.version() > version
+        ? check.sameClassesSince() <= version && compatibility.isEnforced()
+        : expectsSameStatesAs(check.version());
   }
 }

@@ -1,9 +1,9 @@
 package io.tidemark.machines.internal.core.model;
 
+import io.tidemark.machines.internal.reflect.FormerClasses;
 import io.tidemark.machines.internal.reflect.StateChangeHash;
 import io.tidemark.machines.internal.reflect.StateFingerprint;
 import io.tidemark.machines.internal.reflect.ValueConverters;
-import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -121,10 +121,11 @@ public record MachineState<S>(
    * Returns the hash of what an event has changed since the previous state, or nothing if the
    * fingerprint covers this whole state or the change is too costly to find.
    */
-  public OptionalInt changeHashSince(MachineState<S> previous) {
+  public StateChangeHash.Result changeHashSince(MachineState<S> previous) {
     return StateFingerprint.isPartial(requireState(), sequenceNumber, converters)
-        ? StateChangeHash.of(previous.requireState(), requireState(), converters)
-        : OptionalInt.empty();
+        ? StateChangeHash.of(
+            previous.requireState(), requireState(), converters, FormerClasses.CURRENT)
+        : StateChangeHash.Result.NONE;
   }
 
   /**

@@ -6,28 +6,33 @@ package io.tidemark.machines.internal.core.model;
  * unless a {@code SchemaChange} has declared otherwise.
  *
  * @param sameClassesSince the version of the last schema change, or 1 if there is none. The hashes
- *     of states that older versions have computed cannot be compared, because they depend on the
- *     names and types of fields
+ *     of older versions depend on the former names and types of fields
+ * @param reproducibleSince the version of the last schema change after which older hashes may
+ *     differ even with unchanged handlers, such as the removal of a field, or 1 if there is none
  * @param sameStatesSince the version of the last schema change that allows states to change, or 1
  *     if there is none
  * @param isEnforced whether a starting replica that finds a difference keeps its node from becoming
  *     ready
  */
-public record ReleaseCompatibility(int sameClassesSince, int sameStatesSince, boolean isEnforced) {
+public record ReleaseCompatibility(
+    int sameClassesSince, int reproducibleSince, int sameStatesSince, boolean isEnforced) {
   /** The setting with the types for which an operator has turned the enforcement off. */
   public static final String SKIP_SETTING = "tidemark.skip-release-check";
 
-  public static final ReleaseCompatibility WITH_ALL_VERSIONS = new ReleaseCompatibility(1, 1, true);
+  public static final ReleaseCompatibility WITH_ALL_VERSIONS =
+      new ReleaseCompatibility(1, 1, 1, true);
 
   /** Returns the compatibility that remains after a schema change to the given version. */
-  public ReleaseCompatibility afterSchemaChange(int version, boolean allowsStateChanges) {
+  public ReleaseCompatibility afterSchemaChange(
+      int version, boolean keepsHashesReproducible, boolean allowsStateChanges) {
     return new ReleaseCompatibility(
         Math.max(sameClassesSince, version),
+        keepsHashesReproducible ? reproducibleSince : Math.max(reproducibleSince, version),
         allowsStateChanges ? Math.max(sameStatesSince, version) : sameStatesSince,
         isEnforced);
   }
 
   public ReleaseCompatibility withoutEnforcement() {
-    return new ReleaseCompatibility(sameClassesSince, sameStatesSince, false);
+    return new ReleaseCompatibility(sameClassesSince, reproducibleSince, sameStatesSince, false);
   }
 }

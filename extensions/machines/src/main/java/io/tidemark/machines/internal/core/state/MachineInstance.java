@@ -9,12 +9,13 @@ import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.MachineSettings;
 import io.tidemark.machines.internal.core.model.MachineState;
 import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.reflect.FormerClasses;
 import io.tidemark.machines.internal.reflect.HeapSizeEstimator;
 import io.tidemark.machines.internal.reflect.StateChangeHash;
+import io.tidemark.machines.internal.reflect.StateFingerprint;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>If a record is missing or an event handler throws, the instance drops its state and remembers
  * the reason (its fault), rather than serve wrong data. It does the same if the state's hash
- * differs from the hash that the leader stored with the event, unless the leader ran a newer
- * version of the state machine type, or one from before a schema change. The next readable snapshot
- * makes the state machine available again (M15).
+ * differs from the hash that the leader stored with the event (M16). The next readable snapshot
+ * makes the state machine available again (M15). If a schema change, such as a removed field, can
+ * explain the difference, the state is only marked as unverified, and {@link ReleaseCheck} decides.
  */
 final class MachineInstance<S> {
   /** A snapshot, and the state that this replica had when it was taken (M16). */
@@ -56,7 +57,7 @@ final class MachineInstance<S> {
 
   /** What to do about a state that differs from the confirmed state. */
   static final String DIVERGENCE_ADVICE =
-      "Event handlers must be deterministic, and a stored event must keep its meaning. If you have changed a handler, restore it, and use a new event class for the new behaviour. If you have changed the state's fields, declare a SchemaChange. If confirmed states are meant to change, declare SchemaChange.allowStateChanges";
+      "Event handlers must be deterministic, and a stored event must keep its meaning. If you have changed a handler, restore it, and use a new event class for the new behaviour. If you have changed the state's fields, declare a SchemaChange, and add one without steps for a difference that no step describes. If confirmed states are meant to change, declare SchemaChange.allowStateChanges";
 
   /** The heap overhead of a cached state machine, without the application's state. */
   private static final int OVERHEAD_BYTES = 240;
@@ -73,6 +74,9 @@ final class MachineInstance<S> {
 
   /** Why the state cannot be computed, or null while it is available. */
   private @Nullable String fault;
+
+  /** Why the hashes could not confirm the state, or null if none has differed. */
+  private @Nullable String unverifiedReason;
 
   private boolean hasDiverged;
   private boolean hasThrown;
@@ -118,6 +122,10 @@ final class MachineInstance<S> {
     return fault;
   }
 
+  @Nullable String unverifiedReason() {
+    return unverifiedReason;
+  }
+
   /** Returns whether the fault is that the computed state differs from the leader's. */
   boolean hasDiverged() {
     return hasDiverged;
@@ -138,6 +146,7 @@ final class MachineInstance<S> {
   void setState(MachineState<S> committed) {
     current = committed;
     fault = null;
+    unverifiedReason = null;
     hasDiverged = false;
     hasThrown = false;
     partialSnapshot = null;
@@ -223,7 +232,7 @@ final class MachineInstance<S> {
           MachineFailure.runGuarded(
               () -> before.afterEvent(offset, event, logic.apply(before.requireState(), event)));
       differs =
-          logic.settings().expectsSameFingerprintsAs(check.version())
+          logic.settings().comparesHashesOf(check)
               && MachineFailure.runGuarded(() -> differsFromLeader(before, check));
     } catch (MachineFailure e) {
       markUnavailable("its event %s at offset %s failed".formatted(event.type(), offset), e);
@@ -232,7 +241,13 @@ final class MachineInstance<S> {
     if (check.version() != logic.settings().version()) {
       current = current.withOtherVersion(check.version());
     }
-    if (differs) {
+    if (differs && check.version() < logic.settings().compatibility().reproducibleSince()) {
+      if (unverifiedReason == null) {
+        unverifiedReason =
+            "its state after the event %s at offset %s lacks the hash that version %s stored"
+                .formatted(event.type(), offset, check.version());
+      }
+    } else if (differs) {
       markDiverged(
           "its state after the event %s at offset %s differed from the leader's, which ran version %s. %s"
               .formatted(event.type(), offset, check.version(), DIVERGENCE_ADVICE));
@@ -241,15 +256,20 @@ final class MachineInstance<S> {
 
   /** Returns whether the step from the given state to the current one was not the leader's. */
   private boolean differsFromLeader(MachineState<S> before, MachineRecords.StateCheck check) {
-    if (check.fingerprint() != current.fingerprint()) {
+    S state = current.requireState();
+    FormerClasses classes = FormerClasses.CURRENT;
+    int fingerprint = current.fingerprint();
+    if (check.version() < logic.settings().compatibility().sameClassesSince()) {
+      classes = logic.classesOf(check.version());
+      fingerprint =
+          StateFingerprint.of(state, current.sequenceNumber(), logic.converters(), classes);
+    }
+    if (fingerprint != check.fingerprint()) {
       return true;
     }
-    if (check.changeHash().isEmpty()) {
-      return false;
-    }
-    OptionalInt changeHash =
-        StateChangeHash.of(before.requireState(), current.requireState(), logic.converters());
-    return changeHash.isPresent() && !changeHash.equals(check.changeHash());
+    return check.changeHash().contents().isPresent()
+        && StateChangeHash.of(before.requireState(), state, logic.converters(), classes)
+            .contradicts(check.changeHash());
   }
 
   /**

@@ -134,10 +134,15 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   /** Returns the committed state, or null if the state machine must be loaded first. */
   public @Nullable MachineState<S> find(String machineId) {
     MachineInstance<S> instance = findCached(machineId);
-    if (instance != null) {
-      return instance.currentState();
+    if (instance == null) {
+      return headOf(machineId).offset() < 0 ? empty.stateOf(machineId) : null;
     }
-    return headOf(machineId).offset() < 0 ? empty.stateOf(machineId) : null;
+    String refusal = releaseCheck.findRefusal(instance);
+    if (refusal != null) {
+      instance.markDiverged(refusal);
+      problems.setFault(machineId, instance.fault());
+    }
+    return instance.currentState();
   }
 
   /**
@@ -351,6 +356,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
   private void applyToCached(MachineInstance<S> instance, Record record, boolean isNew) {
     boolean hadDiverged = instance.hasDiverged();
     MachineInstance.Snapshot<S> snapshot = instance.apply(record);
+    releaseCheck.handleReplayed(instance);
     if (!hadDiverged) {
       reportIfDiverged(instance);
     }
@@ -493,6 +499,7 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
         instance.markDiverged(difference);
       }
     }
+    releaseCheck.handleReplayed(instance);
     if (!problems.hasFault(machineId)) {
       reportIfDiverged(instance);
     }
@@ -595,6 +602,14 @@ public final class MachineStore<S> implements MachineLoader.Receiver {
 
   public ReleaseCheckStatus releaseCheckStatus() {
     return releaseCheck.status();
+  }
+
+  /**
+   * Returns the version that this replica counts as running, which a failed release check keeps at
+   * 1.
+   */
+  public int acceptedVersion() {
+    return releaseCheck.mayReportVersion() ? logic.settings().version() : 1;
   }
 
   /** Returns whether the release check has passed without a current sample of states. */

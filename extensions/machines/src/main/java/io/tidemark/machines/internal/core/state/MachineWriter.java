@@ -12,12 +12,12 @@ import io.tidemark.machines.internal.core.model.MachineLogic;
 import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.MachineState;
 import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.reflect.StateChangeHash;
 import io.tidemark.machines.internal.reflect.StateFingerprint;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalInt;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,9 +101,16 @@ public final class MachineWriter<S> {
    * the resulting state.
    */
   public MachineState<S> appendEvent(
-      MachineState<S> before, Payload event, MachineState<S> after, OptionalInt changeHash) {
+      MachineState<S> before,
+      Payload event,
+      MachineState<S> after,
+      StateChangeHash.Result changeHash) {
     MachineRecords.StateCheck check =
-        new MachineRecords.StateCheck(logic.settings().version(), after.fingerprint(), changeHash);
+        new MachineRecords.StateCheck(
+            logic.settings().version(),
+            logic.settings().compatibility().sameClassesSince(),
+            after.fingerprint(),
+            changeHash);
     StreamLinkHeader link = new StreamLinkHeader(before.offset(), after.sequenceNumber());
     return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type(), check));
   }

@@ -32,15 +32,21 @@ import org.jspecify.annotations.Nullable;
  * change in the code. This class looks at the results instead. It replays each state machine of the
  * previous process's {@link StateSample} up to the sampled offset, and compares the whole states. A
  * replica that has crashed or has an empty disk may have no sample, so the check also fails if a
- * state machine that is loaded during the start differs from the hashes in its events (M16). Those
- * hashes cannot be compared across a schema change, so a check that passes without a current sample
- * tells the operator.
+ * state machine that is loaded during the start differs from the hashes in its events (M16).
+ *
+ * <p>A hash cannot be reproduced if it includes a value that the release has removed. The first
+ * deployment of such a release therefore needs a sample, and fails the check without one.
  *
  * <p>Invariant: the status changes only once. A failure is final even if the leader repairs the
  * affected state machines, because they are only examples of what the release would change.
  */
 final class ReleaseCheck<S> implements MachineLoader.Receiver {
   private static final int MAX_DIVERGED_IDS = 10_000;
+
+  private static final String UNVERIFIED_ADVICE =
+      ". A SchemaChange that removes a field, converts a class or has no steps can cause that, but so can a changed event handler, and this node has no current sample of the state to tell which. After a crash or with a new disk, start the previous release, stop it gracefully, and deploy again. If no event handler has changed, you can instead deploy once with the type in "
+          + ReleaseCompatibility.SKIP_SETTING
+          + ", which a state of more than 2 MiB requires";
 
   /** Says that a state machine does not have its confirmed state after the record at the offset. */
   private record Difference(long offset, String description) {}
@@ -60,6 +66,9 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
 
   /** The state machines that have diverged, but that a later snapshot may have repaired. */
   private final Set<String> divergedIds = new LinkedHashSet<>();
+
+  /** Why each state machine that neither its hashes nor a sample can confirm is in doubt. */
+  private final Map<String, String> doubts = new LinkedHashMap<>();
 
   private ReleaseCheckStatus status = ReleaseCheckStatus.RUNNING;
   private int sampleVersion;
@@ -123,7 +132,58 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
     return status == ReleaseCheckStatus.PASSED
         && isEnforced()
         && hasRecordsFromBeforeStart
-        && (isSampleDiscarded || !nodeStart.followsGracefulShutdown());
+        && lacksCurrentSample();
+  }
+
+  private boolean lacksCurrentSample() {
+    return !nodeStart.hasCurrentSamples() || (isSampleDiscarded && hasRecordsFromBeforeStart);
+  }
+
+  /** Notes whether a state machine is in doubt, after records have been applied to it. */
+  void handleReplayed(MachineInstance<S> instance) {
+    if (status == ReleaseCheckStatus.RUNNING) {
+      String doubt = findDoubt(instance);
+      if (doubt == null) {
+        doubts.remove(instance.currentState().id());
+      } else if (doubts.size() < MAX_DIVERGED_IDS) {
+        doubts.put(instance.currentState().id(), doubt);
+      }
+    }
+  }
+
+  private @Nullable String findDoubt(MachineInstance<S> instance) {
+    boolean isInDoubt =
+        instance.unverifiedReason() != null
+            && (lacksCurrentSample()
+                || instance.currentState().snapshotBytes() > StateSample.MAX_BYTES);
+    return isInDoubt ? instance.unverifiedReason() : null;
+  }
+
+  /** Returns why a state that nothing confirms must not be served, or null if it may be. */
+  @Nullable String findRefusal(MachineInstance<S> instance) {
+    String doubt = findDoubt(instance);
+    return doubt != null && refusesDoubts() ? doubt + UNVERIFIED_ADVICE : null;
+  }
+
+  /**
+   * Returns whether the release that made hashes irreproducible has yet to pass a check. Old events
+   * stay in the log, and must not fail each later start without a sample.
+   */
+  private boolean refusesDoubts() {
+    return status != ReleaseCheckStatus.PASSED
+        && isEnforced()
+        && context.isCaughtUp()
+        && Math.max(sampleVersion, context.committedVersion())
+            < logic.settings().compatibility().reproducibleSince();
+  }
+
+  /**
+   * Returns whether this replica may count as running its version (M17). It may not while the check
+   * can refuse that version, because a version in the log counts as having passed.
+   */
+  boolean mayReportVersion() {
+    return status == ReleaseCheckStatus.PASSED
+        || (status == ReleaseCheckStatus.RUNNING && context.isCaughtUp() && doubts.isEmpty());
   }
 
   private boolean isEnforced() {
@@ -157,6 +217,10 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
       }
     }
     divergedIds.clear();
+    if (refusesDoubts()) {
+      doubts.forEach((machineId, doubt) -> fail(machineId, doubt + UNVERIFIED_ADVICE));
+    }
+    doubts.clear();
     if (status == ReleaseCheckStatus.RUNNING
         && uncompared.isEmpty()
         && !isStoreLoading
@@ -164,7 +228,7 @@ final class ReleaseCheck<S> implements MachineLoader.Receiver {
       status = ReleaseCheckStatus.PASSED;
       if (hasPassedWithoutSample()) {
         context.warn(
-            "the release check had no current sample of states, as after a crash or with a new disk, and could only compare the hashes in events, which a SchemaChange makes incomparable. If the code is unchanged, there is nothing to do. If this start changed both the schema and an event handler, confirmed states may have changed: stop all nodes, and start the previous release with \"%s\" in %s"
+            "the release check had no current sample of states, as after a crash or with a new disk, and could only compare the hashes in events, which do not cover every change of a large state. If the event handlers are unchanged, there is nothing to do. Otherwise, confirmed states may have changed: stop all nodes, and start the previous release with \"%s\" in %s"
                 .formatted(logic.name(), ReleaseCompatibility.SKIP_SETTING));
       }
     }

@@ -29,12 +29,12 @@ import io.tidemark.machines.internal.core.model.MachineReply;
 import io.tidemark.machines.internal.core.model.MachineSettings;
 import io.tidemark.machines.internal.core.model.MachineState;
 import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.machines.internal.reflect.StateChangeHash;
 import io.tidemark.machines.internal.reflect.StateFingerprint;
 import io.tidemark.machines.internal.reflect.ValueConverters;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.OptionalInt;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -154,7 +154,8 @@ class MachineInstanceTest {
   private void event(String letter) {
     leaders += letter;
     MachineRecords.StateCheck check =
-        new MachineRecords.StateCheck(1, StateFingerprint.of(leaders, 0), OptionalInt.empty());
+        new MachineRecords.StateCheck(
+            1, 1, StateFingerprint.of(leaders, 0), StateChangeHash.Result.NONE);
     apply(letter, MachineRecords.eventHeaders(link(), "letter", check));
   }
 
@@ -267,7 +268,7 @@ class MachineInstanceTest {
           MachineState.of(id, -1, 0, "", ValueConverters.NONE),
           new Payload("", LengthPrefixedList.EMPTY),
           MachineState.of(id, next, 1, "x", ValueConverters.NONE),
-          OptionalInt.empty());
+          StateChangeHash.Result.NONE);
     }
 
     assertEquals(List.of(0L, 2L), replaced);
