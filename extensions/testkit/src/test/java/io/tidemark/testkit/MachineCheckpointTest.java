@@ -3,10 +3,15 @@ package io.tidemark.testkit;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.tidemark.cluster.internal.hosting.Services;
+import io.tidemark.cluster.internal.node.Node;
+import io.tidemark.internal.standby.ReleaseCheckStatus;
+import io.tidemark.internal.storage.files.DurableFiles;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineSet;
 import io.tidemark.machines.MachineType;
 import io.tidemark.machines.Machines;
+import io.tidemark.machines.internal.core.MachinesStatus;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -88,6 +93,51 @@ class MachineCheckpointTest {
 
       await().atMost(Duration.ofMinutes(1)).until(() -> Files.notExists(checkpoint));
       assertThat(add(kit, counter, "third")).isEqualTo(3);
+    }
+  }
+
+  private static boolean startedWithCurrentSamples(TidemarkTestKit kit) {
+    return Services.of(Node.of(kit.node(1))).standbys().nodeStart().hasCurrentSamples();
+  }
+
+  private void addAndAwaitReleaseCheck(TidemarkTestKit kit, String idempotencyKey) {
+    add(kit, counter, idempotencyKey);
+    await()
+        .atMost(Duration.ofMinutes(1))
+        .until(
+            () ->
+                Services.of(Node.of(kit.node(1))).standbys().status().stream()
+                    .anyMatch(
+                        it ->
+                            it.topic().equals(counter.topic())
+                                && it.releaseCheck() == ReleaseCheckStatus.PASSED
+                                && it.state() instanceof MachinesStatus machines
+                                && machines.commands() > 0));
+  }
+
+  @Test
+  void a_graceful_shutdown_that_cannot_write_its_checkpoint_leaves_no_current_sample()
+      throws IOException {
+    try (TidemarkTestKit kit = TidemarkTestKit.singleNode().start()) {
+      Path directory = LogCorruption.directoryOf(kit, 1);
+      addAndAwaitReleaseCheck(kit, "first");
+      restart(kit);
+      assertThat(startedWithCurrentSamples(kit)).isTrue();
+
+      addAndAwaitReleaseCheck(kit, "second");
+      Path obstacle;
+      try (Stream<Path> files = Files.walk(directory)) {
+        Path checkpoint = files.filter(it -> it.endsWith("streams")).findFirst().orElseThrow();
+        obstacle = Files.createDirectory(DurableFiles.temporaryPathFor(checkpoint));
+      }
+      kit.stop(1);
+      Files.deleteIfExists(obstacle);
+      kit.restart(1);
+      assertThat(startedWithCurrentSamples(kit)).isFalse();
+
+      addAndAwaitReleaseCheck(kit, "third");
+      restart(kit);
+      assertThat(startedWithCurrentSamples(kit)).isTrue();
     }
   }
 

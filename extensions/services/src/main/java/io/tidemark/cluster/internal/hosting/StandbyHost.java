@@ -49,6 +49,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -92,7 +93,8 @@ public final class StandbyHost implements NodeObserver {
   private record RunningStandby(
       StandbyInbox inbox,
       ActorRef<CoordinatorRuntimeActor.Command> actor,
-      AtomicReference<@Nullable StandbyStatus> lastStatus) {}
+      AtomicReference<@Nullable StandbyStatus> lastStatus,
+      StateCheckpointFile checkpoint) {}
 
   private final ActorSystem<?> system;
   private final NodeContext node;
@@ -166,6 +168,9 @@ public final class StandbyHost implements NodeObserver {
         != null) {
       throw new IllegalStateException("this node already hosts the topic " + topic);
     }
+    if (TopicName.isStateMachineTopic(topic)) {
+      node.storage().directory().setCheckpointsOutdated(true);
+    }
     applyChanges(standbySet.hostTopic(topic));
   }
 
@@ -176,9 +181,10 @@ public final class StandbyHost implements NodeObserver {
   }
 
   public NodeStart nodeStart() {
-    StorageDirectory.StartCondition condition = node.storage().directory().startCondition();
+    StorageDirectory directory = node.storage().directory();
+    boolean isNew = directory.startCondition() == StorageDirectory.StartCondition.NEW;
     return new NodeStart(
-        system.startTime(), condition == StorageDirectory.StartCondition.CLEAN_SHUTDOWN);
+        isNew ? system.startTime() : Long.MAX_VALUE, directory.hadCurrentCheckpoints());
   }
 
   /** Returns the status that each local standby last reported, without blocking. */
@@ -234,6 +240,11 @@ public final class StandbyHost implements NodeObserver {
     AtomicReference<@Nullable StandbyStatus> lastStatus = new AtomicReference<>();
     StandbyInbox inbox =
         new StandbyInbox(MemoryBudgetExtension.of(system).open(MemoryCategory.WRITES, "standbys"));
+    StateCheckpointFile checkpoint =
+        new StateCheckpointFile(
+            LocalStorage.get(system),
+            PartitionReplica.persistenceId(partition, node.brokerId()),
+            BackgroundFailures.get(system));
     Standby.Setup standbySetup =
         new Standby.Setup(
             node.brokerId(),
@@ -243,12 +254,7 @@ public final class StandbyHost implements NodeObserver {
             SessionRequest.SESSION_TIMEOUT_NANOS,
             LocalStorage.get(system)::diskFullMessage,
             MemoryBudgetExtension.of(system),
-            new CheckpointScheduler.Setup(
-                new StateCheckpointFile(
-                    LocalStorage.get(system),
-                    PartitionReplica.persistenceId(partition, node.brokerId()),
-                    BackgroundFailures.get(system)),
-                CHECKPOINT_INTERVAL_BYTES));
+            new CheckpointScheduler.Setup(checkpoint, CHECKPOINT_INTERVAL_BYTES));
     CoordinatorRuntimeActor.Setup setup =
         new CoordinatorRuntimeActor.Setup(
             node.brokerId(),
@@ -271,7 +277,7 @@ public final class StandbyHost implements NodeObserver {
     }
     node.localReplicas()
         .attachStandby(partition, (request, respond) -> inbox.offer(request, respond, actor));
-    return new RunningStandby(inbox, actor, lastStatus);
+    return new RunningStandby(inbox, actor, lastStatus, checkpoint);
   }
 
   /**
@@ -355,9 +361,12 @@ public final class StandbyHost implements NodeObserver {
 
   /**
    * Tells all standbys to write their checkpoints, before the node shuts down. The stage completes
-   * when they have finished, or after three seconds at the latest.
+   * when they have finished, or after three seconds at the latest. Unless each state machine
+   * partition then has a current checkpoint, the next start's release check counts as after a
+   * crash.
    */
   public CompletionStage<Done> writeCheckpoints() {
+    List<BooleanSupplier> checks = checksForCurrentSamples();
     List<CompletableFuture<Done>> writes = new ArrayList<>();
     for (RunningStandby standby : runningStandbys.values()) {
       CompletableFuture<Done> written = new CompletableFuture<>();
@@ -368,7 +377,33 @@ public final class StandbyHost implements NodeObserver {
     }
     return CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
         .thenApply(all -> Done.done())
-        .completeOnTimeout(Done.done(), CHECKPOINT_WAIT_SECONDS, TimeUnit.SECONDS);
+        .completeOnTimeout(Done.done(), CHECKPOINT_WAIT_SECONDS, TimeUnit.SECONDS)
+        .thenApply(
+            done -> {
+              if (checks.stream().allMatch(BooleanSupplier::getAsBoolean)) {
+                node.storage().directory().setCheckpointsOutdated(false);
+              }
+              return done;
+            });
+  }
+
+  /**
+   * Returns for each state machine partition whether its checkpoint covers what is applied now. A
+   * standby that has not passed its release check keeps the checkpoint with which it has started.
+   */
+  private List<BooleanSupplier> checksForCurrentSamples() {
+    BooleanSupplier asAtStart = node.storage().directory()::hadCurrentCheckpoints;
+    List<BooleanSupplier> checks = new ArrayList<>();
+    for (RunningStandby standby : runningStandbys.values()) {
+      StandbyStatus status = standby.lastStatus().get();
+      if (status == null || TopicName.isStateMachineTopic(status.topic())) {
+        checks.add(
+            status != null && status.releaseCheck() == ReleaseCheckStatus.PASSED
+                ? () -> standby.checkpoint().storedOffset() >= status.appliedOffset()
+                : asAtStart);
+      }
+    }
+    return checks.isEmpty() ? List.of(asAtStart) : checks;
   }
 
   private void stopStandby(PartitionId partition) {

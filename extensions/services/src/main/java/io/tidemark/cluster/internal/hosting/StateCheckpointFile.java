@@ -35,6 +35,7 @@ public final class StateCheckpointFile implements CheckpointStore {
   private final Supplier<Path> location;
   private final BackgroundFailures failures;
   private boolean wasRead;
+  private volatile long storedOffset;
 
   public StateCheckpointFile(
       LocalStorage storage, String persistenceId, BackgroundFailures failures) {
@@ -64,7 +65,9 @@ public final class StateCheckpointFile implements CheckpointStore {
     wasRead = true;
     Path path = location.get();
     try (InputStream in = new BufferedInputStream(Files.newInputStream(path))) {
-      return Optional.of(StateCheckpoint.read(in, Files.size(path)));
+      StateCheckpoint checkpoint = StateCheckpoint.read(in, Files.size(path));
+      storedOffset = checkpoint.origin().offset();
+      return Optional.of(checkpoint);
     } catch (NoSuchFileException e) {
       return Optional.empty();
     } catch (IOException e) {
@@ -83,6 +86,7 @@ public final class StateCheckpointFile implements CheckpointStore {
         channel.force(true);
       }
       DurableFiles.moveIntoPlace(temporaryFile, path);
+      storedOffset = checkpoint.origin().offset();
       return true;
     } catch (IOException e) {
       DurableFiles.discard(temporaryFile, e);
@@ -135,8 +139,14 @@ public final class StateCheckpointFile implements CheckpointStore {
     }
   }
 
+  /** Returns the offset of the checkpoint that was last read or written, or 0, without blocking. */
+  long storedOffset() {
+    return storedOffset;
+  }
+
   @Override
   public synchronized boolean delete() {
+    storedOffset = 0;
     Path path = location.get();
     try {
       Files.deleteIfExists(DurableFiles.temporaryPathFor(path));
