@@ -154,7 +154,8 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
     cluster.require("--max-stall", maxStallMs, 1, Integer.MAX_VALUE);
     cluster.require(cluster.runs() == 1, "--runs must be 1; raise --seconds instead");
     cluster.require(
-        cluster.security() == ClusterSecurity.Mode.NONE, "the workloads need --security none");
+        isCoreOnly || cluster.security() == ClusterSecurity.Mode.NONE,
+        "--security needs --core-only, because the other workloads have no credentials");
     cluster.require(
         !isCoreOnly || upgradeFrom == null, "--core-only cannot be combined with --upgrade-from");
     cluster.require(
@@ -223,6 +224,11 @@ public final class ChaosCommand implements Subcommand, Callable<Integer> {
                 ChaosWorkloads.all().stream().filter(it -> workloads.contains(it.name())).toList(),
                 nodes,
                 hostsFile);
+      }
+
+      @Override
+      public String certifiedHosts() {
+        return HostsFile.ALL_NAMES;
       }
 
       @Override

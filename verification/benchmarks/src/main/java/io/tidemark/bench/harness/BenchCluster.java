@@ -56,6 +56,11 @@ public final class BenchCluster {
       return commandLine;
     }
 
+    /** Returns the IP address or DNS name for which the nodes' TLS certificate is valid. */
+    default String certifiedHosts() {
+      return ClusterSecurity.LOOPBACK;
+    }
+
     /** Runs before the first node starts. */
     default void prepare(NodeProcesses nodes) throws IOException {}
   }
@@ -74,7 +79,7 @@ public final class BenchCluster {
       throws IOException, GeneralSecurityException {
     this.progress = progress;
     this.dir = Files.createTempDirectory(options.parent(), "tidemark-bench");
-    this.security = new ClusterSecurity(mode, dir);
+    this.security = new ClusterSecurity(mode, dir, settings.certifiedHosts());
     this.nodes =
         new NodeProcesses(
             dir,

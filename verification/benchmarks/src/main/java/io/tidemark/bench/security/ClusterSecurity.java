@@ -27,6 +27,9 @@ public final class ClusterSecurity {
   /** The name of the nodes' own keys. */
   public static final String NODE = "node";
 
+  /** The IP address of nodes that have no host names. */
+  public static final String LOOPBACK = "127.0.0.1";
+
   private static final String PATH = "tidemark.security.";
 
   /** How nodes and clients authenticate. */
@@ -44,6 +47,14 @@ public final class ClusterSecurity {
    * @param dir for the certificates
    */
   public ClusterSecurity(Mode mode, Path dir) throws IOException, GeneralSecurityException {
+    this(mode, dir, LOOPBACK);
+  }
+
+  /**
+   * @param nodeHosts the IP address or DNS name in the nodes' certificate, which may be a wildcard
+   */
+  public ClusterSecurity(Mode mode, Path dir, String nodeHosts)
+      throws IOException, GeneralSecurityException {
     this.mode = mode;
     this.dir = dir;
     List.of(NODE, ADMIN, GUEST).forEach(name -> secrets.put(name, UUID.randomUUID().toString()));
@@ -52,7 +63,7 @@ public final class ClusterSecurity {
       for (String client : List.of(ADMIN, GUEST)) {
         authority.issue(dir.resolve(client), "CN=" + client, "127.0.0.2");
       }
-      authority.issue(dir.resolve(NODE), "CN=" + NODE, "127.0.0.1");
+      authority.issue(dir.resolve(NODE), "CN=" + NODE, nodeHosts);
     }
   }
 

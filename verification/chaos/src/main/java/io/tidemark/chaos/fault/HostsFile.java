@@ -22,6 +22,9 @@ import java.util.TreeMap;
  * <p>Every node starts at {@code 127.0.0.1}, and its later addresses are loopback addresses, too.
  */
 public final class HostsFile {
+  /** Matches the host names of all nodes, in a TLS certificate. */
+  public static final String ALL_NAMES = "*.localhost";
+
   private static final String PROPERTY = "jdk.net.hosts.file";
 
   /** The number of values that each of an address's last two bytes takes before it repeats. */
