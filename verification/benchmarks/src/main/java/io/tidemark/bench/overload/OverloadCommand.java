@@ -34,7 +34,10 @@ import picocli.CommandLine.Option;
           + SlowCountersExtension.MAX_ENTITY_REQUESTS
           + ".",
       "It fails if less than 80 %% of the capacity is answered in time, if latency is not normal"
-          + " 2 s after the load, or if a refused command has run."
+          + " 2 s after the load, or if a refused command has run.",
+      "With --target topics, it overloads a topic while one follower is frozen, on nodes with heaps"
+          + " of 512 MiB. It then fails if a node exits, if a record is lost, or if writes do not"
+          + " flow within 5 s after the load."
     })
 public final class OverloadCommand implements Callable<Integer> {
   private static final List<Integer> FACTORS = List.of(2, 10);
@@ -56,7 +59,7 @@ public final class OverloadCommand implements Callable<Integer> {
   @Option(
       names = "--target",
       paramLabel = "KIND",
-      description = "machines or entities (default: both).")
+      description = "machines, entities or topics (default: machines and entities).")
   private List<String> targets;
 
   @Option(
@@ -77,14 +80,27 @@ public final class OverloadCommand implements Callable<Integer> {
   public Integer call() throws Exception {
     cluster.check();
     time.check(cluster);
-    targets = cluster.choose("--target", targets, List.of("machines", "entities"));
+    targets =
+        cluster.choose(
+            "--target",
+            targets == null ? List.of("machines", "entities") : targets,
+            List.of("machines", "entities", "topics"));
     cluster.require("--work", workMicros, 0, 10_000);
     cluster.require("--timeout", timeout, 1, 60);
     Map<String, Object> parameters = new LinkedHashMap<>();
-    parameters.put("workMicros", workMicros);
-    parameters.put("timeout", timeout);
     time.addTo(parameters);
     cluster.addTo(parameters);
+    if (targets.contains("topics")) {
+      // The other targets need fast failover, which would remove the frozen node.
+      cluster.require(targets.size() == 1, "--target topics cannot be combined with other targets");
+      return BenchmarkRunner.execute(
+          cluster,
+          parameters,
+          TopicOverload.SETTINGS,
+          bench -> new TopicOverload(bench, time).measure(FACTORS));
+    }
+    parameters.put("workMicros", workMicros);
+    parameters.put("timeout", timeout);
     List<String> settings = EntityFailoverCommand.settings("tidemark");
     settings.add("-Dakka.extensions.0=" + SlowCountersExtension.class.getName());
     settings.add("-D" + SlowCountersExtension.WORK + "=" + workMicros);
