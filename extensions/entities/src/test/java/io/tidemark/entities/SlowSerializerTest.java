@@ -15,6 +15,7 @@ import java.io.Serializable;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -24,6 +25,10 @@ import org.junit.jupiter.api.Test;
 class SlowSerializerTest {
   private static final Semaphore SERIALIZERS = new Semaphore(0);
   private static final int LINKS = 6;
+  private static final AtomicInteger DESERIALIZED = new AtomicInteger();
+
+  /** Keeps each link busy for at least 3 s, which is longer than a session. */
+  private static final int COSTLY_MESSAGES_PER_LINK = 150;
 
   private static final Duration LONGER_THAN_A_SESSION = Duration.ofSeconds(6);
 
@@ -41,14 +46,53 @@ class SlowSerializerTest {
     }
   }
 
+  /** Takes 20 ms of CPU time to write, and as much to read. */
+  private record CostlyToSerialize() implements Serializable {
+    private Object writeReplace() {
+      compute();
+      return this;
+    }
+
+    private Object readResolve() {
+      compute();
+      DESERIALIZED.incrementAndGet();
+      return this;
+    }
+
+    private static void compute() {
+      long endNanos = System.nanoTime() + Duration.ofMillis(20).toNanos();
+      while (System.nanoTime() - endNanos < 0) {
+        Thread.onSpinWait();
+      }
+    }
+  }
+
   @Test
-  void leases_are_renewed_while_serializers_block_all_links() {
+  void serializers_that_compute_on_all_links_cause_no_election() {
+    try (var kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS).start()) {
+      List<ActorSystem<Void>> nodes = IntStream.rangeClosed(1, 3).mapToObj(kit::node).toList();
+      nodes.forEach(Counters::awaitUp);
+      int epoch = controllerEpochOf(kit);
+
+      for (int i = 0; i < COSTLY_MESSAGES_PER_LINK; i++) {
+        sendOnAllLinks(nodes, new CostlyToSerialize());
+      }
+      await(() -> DESERIALIZED.get() == LINKS * COSTLY_MESSAGES_PER_LINK);
+
+      assertEquals(epoch, controllerEpochOf(kit));
+      nodes.forEach(it -> assertEquals(List.of(), failoversOf(it)));
+    }
+  }
+
+  @Test
+  void serializers_that_block_all_links_cause_no_election_and_no_lease_expiry() {
     String patient = "tidemark.controller { session-timeout = 5 s, fetch-timeout = 2 s }";
     try (var kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS + patient).start()) {
       List<ActorSystem<Void>> nodes = IntStream.rangeClosed(1, 3).mapToObj(kit::node).toList();
       nodes.forEach(Counters::awaitUp);
       nodes.forEach(Counters::startOn);
       askAll(kit.node(1));
+      int epoch = controllerEpochOf(kit);
 
       try {
         sendOnAllLinks(nodes, new SlowToRead());
@@ -66,8 +110,13 @@ class SlowSerializerTest {
       }
 
       askAll(kit.node(1));
+      assertEquals(epoch, controllerEpochOf(kit));
       nodes.forEach(it -> assertEquals(List.of(), failoversOf(it)));
     }
+  }
+
+  private static int controllerEpochOf(TidemarkTestKit kit) {
+    return kit.client().admin().describeQuorum().toCompletableFuture().join().leaderEpoch();
   }
 
   private static void sendOnAllLinks(List<ActorSystem<Void>> nodes, Object message) {
