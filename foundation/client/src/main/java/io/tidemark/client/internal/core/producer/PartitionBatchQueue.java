@@ -18,6 +18,7 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -91,6 +92,10 @@ final class PartitionBatchQueue {
   private final Deque<OutgoingBatch> unsent = new ArrayDeque<>();
   private final Deque<OutgoingBatch> inFlight = new ArrayDeque<>();
   private final Map<Long, OutgoingBatch> batchesByRequestId = new HashMap<>();
+
+  /** The batches in flight with {@code acks = 0} that the connection has handed back. */
+  private final Set<OutgoingBatch> notSent = new HashSet<>();
+
   private long producerId = -1;
   private short producerEpoch;
   private boolean hasHadProducerId;
@@ -406,6 +411,10 @@ final class PartitionBatchQueue {
     if (batch == null) {
       return false;
     }
+    if (settings.acks() == Acks.NONE && response.error() == ErrorCode.OVERLOADED) {
+      handleNotSent(batch, now);
+      return false;
+    }
     if (settings.acks() == Acks.NONE) {
       completeWithoutAck(batch, effects);
       return response.error() != ErrorCode.NONE;
@@ -584,12 +593,29 @@ final class PartitionBatchQueue {
   }
 
   /**
+   * Takes back a batch with {@code acks = 0} for which this side's connection had no room, so that
+   * it is sent after a backoff. If a later batch did fit, sending this one would reorder the
+   * records, so it stays in flight and ends like a batch that was lost on its way.
+   */
+  private void handleNotSent(OutgoingBatch batch, long now) {
+    notSent.add(batch);
+    while (!inFlight.isEmpty() && notSent.remove(inFlight.getLast())) {
+      OutgoingBatch last = inFlight.removeLast();
+      forgetRequestIds(last);
+      unsent.addFirst(last);
+    }
+    retryAt = now + settings.retryBackoff().toNanos();
+  }
+
+  /**
    * Reports a batch as successful without an offset. With {@code acks = 0}, this happens whether or
    * not the leader has written the batch.
    */
   private void completeWithoutAck(OutgoingBatch batch, List<ProducerEffect> effects) {
     forgetRequestIds(batch);
     inFlight.remove(batch);
+    // This batch may have overtaken those that found no room.
+    notSent.clear();
     effects.add(new Succeeded(batch.complete(), partition, -1));
   }
 
@@ -617,6 +643,7 @@ final class PartitionBatchQueue {
       List<ProducerEffect> effects) {
     forgetRequestIds(batch);
     inFlight.remove(batch);
+    notSent.remove(batch);
     failingSince = NEVER;
     doubtfulRecords = Math.max(0, doubtfulRecords - batch.recordCount());
     isReplacingInvalidRecord = false;

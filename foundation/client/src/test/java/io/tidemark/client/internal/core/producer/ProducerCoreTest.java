@@ -515,6 +515,38 @@ class ProducerCoreTest {
   }
 
   @Test
+  void with_acks_0_batches_for_which_the_connection_has_no_room_are_sent_later_in_order() {
+    ProducerFixture weakAcks = ProducerFixture.ready(settingsWith(Acks.NONE));
+    weakAcks.sendRecords(5);
+    List<SendBatch> first = weakAcks.drainSentBatches();
+
+    first.subList(2, 5).forEach(it -> weakAcks.reject(it, ErrorCode.OVERLOADED));
+    assertEquals(List.of(), weakAcks.drainEffects(Succeeded.class));
+    assertEquals(List.of(), weakAcks.drainSentBatches());
+    weakAcks.advanceMillis(1_000);
+
+    assertEquals(
+        first.subList(2, 5).stream().map(it -> it.request().batches()).toList(),
+        weakAcks.drainSentBatches().stream().map(it -> it.request().batches()).toList());
+  }
+
+  @Test
+  void with_acks_0_a_batch_that_found_no_room_is_not_sent_behind_a_later_one() {
+    ProducerFixture weakAcks = ProducerFixture.ready(settingsWith(Acks.NONE));
+    weakAcks.sendRecords(3);
+    List<SendBatch> first = weakAcks.drainSentBatches();
+
+    weakAcks.reject(first.get(0), ErrorCode.OVERLOADED);
+    weakAcks.acknowledge(first.get(1), 0);
+    weakAcks.reject(first.get(2), ErrorCode.OVERLOADED);
+    weakAcks.advanceMillis(1_000);
+
+    assertEquals(
+        List.of(first.get(2).request().batches()),
+        weakAcks.drainSentBatches().stream().map(it -> it.request().batches()).toList());
+  }
+
+  @Test
   void batches_carry_sequence_numbers_only_with_acks_all() {
     producer.sendRecords(2);
     assertEquals(List.of(1, 2), sequences(producer.drainSentBatches()));
