@@ -38,6 +38,15 @@ import org.jspecify.annotations.Nullable;
  * must create a new instance to reconnect.
  */
 public final class BrokerConnection {
+  /** Fails a request that was not sent, because too many bytes wait for the broker. */
+  public static final class NoRoomException extends IOException {
+    private static final long serialVersionUID = 1L;
+
+    NoRoomException() {
+      super("the broker has not read this client's earlier requests yet");
+    }
+  }
+
   /**
    * The time after which a request without a response fails. A broker responds sooner than this to
    * every request.
@@ -220,9 +229,7 @@ public final class BrokerConnection {
    */
   private void transmit(FramedConnection connection, OutgoingRequest outgoing) {
     if (!SendLimits.hasRoomFor(outgoing.frame().sizeInBytes(), connection.unsentBytes())) {
-      failRequest(
-          outgoing.correlationId(),
-          new IOException("the broker has not read this client's earlier requests yet"));
+      failRequest(outgoing.correlationId(), new NoRoomException());
       return;
     }
     int version = connection.protocolVersion();

@@ -149,11 +149,19 @@ public final class PeerConnections implements Extension {
    * @param address {@code host:port} of the node's actor system, which may be this one
    */
   public void sendRequest(String address, Ask request) {
-    // With acks=0, a producer would take the error as permission to send its next batch at once.
-    if (!send(parseAddress(address), request)
-        && !(request.request() instanceof ProduceRequest produce && produce.acks() == Acks.NONE)) {
-      request.replyTo().tell(rejectionOf(request));
+    if (!send(parseAddress(address), request)) {
+      request.replyTo().tell(notSentReplyTo(request));
     }
+  }
+
+  /**
+   * Returns the error for a request that has not left this process, because its connection had no
+   * room. A batch with acks=0 gets an error of its own, because its producer otherwise never sends
+   * a batch twice.
+   */
+  public static Reply notSentReplyTo(Ask request) {
+    boolean hasNoAcks = request.request() instanceof ProduceRequest it && it.acks() == Acks.NONE;
+    return rejectionOf(request, hasNoAcks ? ErrorCode.OVERLOADED : ErrorCode.REQUEST_TIMED_OUT);
   }
 
   /**
@@ -211,7 +219,7 @@ public final class PeerConnections implements Extension {
    */
   public void respond(Ask request, ReplicaResponse response) {
     if (!sendReply(request.replyTo(), new Reply(request.requestId(), response))) {
-      sendReply(request.replyTo(), rejectionOf(request));
+      sendReply(request.replyTo(), rejectionOf(request, ErrorCode.REQUEST_TIMED_OUT));
     }
   }
 
@@ -242,10 +250,9 @@ public final class PeerConnections implements Extension {
     return false;
   }
 
-  private static Reply rejectionOf(Ask request) {
-    String reason = "too many bytes are on their way between the two nodes";
-    return new Reply(
-        request.requestId(), request.request().errorResponse(ErrorCode.REQUEST_TIMED_OUT, reason));
+  private static Reply rejectionOf(Ask request, ErrorCode error) {
+    String reason = "too many bytes are on their way between the two sides of the connection";
+    return new Reply(request.requestId(), request.request().errorResponse(error, reason));
   }
 
   /**

@@ -360,6 +360,15 @@ class PeerConnectionsTest {
 
   @Test
   void a_stalled_connection_for_records_rejects_further_records_but_delays_no_control_message() {
+    assertStalledConnectionRejects(Acks.ALL, ErrorCode.REQUEST_TIMED_OUT);
+  }
+
+  @Test
+  void a_producer_with_acks_0_is_told_that_a_stalled_connection_has_not_sent_its_batch() {
+    assertStalledConnectionRejects(Acks.NONE, ErrorCode.OVERLOADED);
+  }
+
+  private void assertStalledConnectionRejects(Acks acks, ErrorCode error) {
     PeerConnections connections = PeerConnections.get(requesting.system());
     awaitResponse(connections, responding);
     TestProbe<Reply> producer = requesting.createTestProbe();
@@ -381,7 +390,11 @@ class PeerConnectionsTest {
           .forEach(
               id ->
                   connections.sendRequest(
-                      addressOf(responding), produce(id, batch, producer.getRef())));
+                      addressOf(responding),
+                      new Ask(
+                          id,
+                          new ProduceRequest(PARTITION, acks, ByteBuffer.wrap(batch)),
+                          producer.getRef())));
 
       assertThat(
               connections.<BrokerMessage.TopicsListed>ask(
@@ -393,7 +406,7 @@ class PeerConnectionsTest {
     }
     assertThat(producer.receiveSeveralMessages(100, TIMEOUT))
         .map(it -> it.response().error())
-        .containsOnly(ErrorCode.REQUEST_TIMED_OUT, ErrorCode.NONE);
+        .containsOnly(error, ErrorCode.NONE);
   }
 
   @Test

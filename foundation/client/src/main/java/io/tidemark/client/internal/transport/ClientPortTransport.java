@@ -10,6 +10,8 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.channel.BrokerConnection;
 import io.tidemark.internal.channel.ConnectionsExtension;
+import io.tidemark.internal.channel.PeerConnections;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.wire.BrokerMessage;
@@ -106,6 +108,9 @@ public final class ClientPortTransport implements BrokerTransport {
               if (failure == null) {
                 ReplicaResponse response = ((ReplicaMessage.Reply) reply).response();
                 ask.replyTo().tell(new ReplicaMessage.Reply(ask.requestId(), response));
+              } else if (FailureCauses.unwrap(failure)
+                  instanceof BrokerConnection.NoRoomException) {
+                ask.replyTo().tell(PeerConnections.notSentReplyTo(ask));
               } else if (mayRetry) {
                 ReplicaResponse rejection =
                     ask.request()
