@@ -42,7 +42,7 @@ class MistakenIdentityTest {
                     "tidemark.broker.id",
                     1,
                     "tidemark.ports",
-                    Map.of("client", 0, "data", 0, "liveness", 0),
+                    Map.of("client", 0, "data", 0),
                     "tidemark.storage.directory",
                     dir.resolve("node-" + node).toString(),
                     "tidemark.controller.voters",

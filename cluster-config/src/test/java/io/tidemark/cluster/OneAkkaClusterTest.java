@@ -63,7 +63,7 @@ class OneAkkaClusterTest {
                     "tidemark.broker",
                     Map.of("id", id, "storage", id == 1),
                     "tidemark.ports",
-                    Map.of("client", 0, "data", 0, "liveness", 0),
+                    Map.of("client", 0, "data", 0),
                     "tidemark.storage.directory",
                     id == 1 ? dir.toString() : "",
                     "tidemark.controller.voters",

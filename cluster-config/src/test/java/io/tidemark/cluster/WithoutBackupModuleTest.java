@@ -36,7 +36,7 @@ class WithoutBackupModuleTest {
         Map.of(
             "akka.remote.artery.canonical", Map.of("hostname", "127.0.0.1", "port", 0),
             "tidemark.broker.id", 1,
-            "tidemark.ports", Map.of("client", 0, "data", 0, "liveness", 0),
+            "tidemark.ports", Map.of("client", 0, "data", 0),
             "tidemark.storage.directory", dir.toString(),
             "tidemark.controller.voters", List.of("127.0.0.1:0"));
     return ConfigFactory.load(

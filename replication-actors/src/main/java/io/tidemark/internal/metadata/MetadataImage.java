@@ -447,8 +447,8 @@ public record MetadataImage(
   }
 
   /**
-   * Returns the size of the largest Akka remoting message that all registered brokers accept, or
-   * {@link Integer#MAX_VALUE} if there are no brokers.
+   * Returns the size of the largest message that all registered brokers accept, or {@link
+   * Integer#MAX_VALUE} if there are no brokers.
    */
   public int smallestMaxMessageBytes() {
     return brokers.values().stream()

@@ -16,7 +16,7 @@ import java.util.UUID;
  * @param livenessPort the port on which the process accepts connections from other nodes, which
  *     also shows them when it exits; 0 for none
  * @param rack the broker's rack; empty when not set
- * @param maxMessageBytes maximum message size of the broker's Akka remoting
+ * @param maxMessageBytes the broker's {@code tidemark.max-frame-size}
  * @param fenced whether the broker counts as dead: it is in no ISR and leads no partition
  * @param shuttingDown whether it is handing over its leaderships; it gets no new ones until it
  *     registers again
@@ -53,7 +53,7 @@ public record RegisteredBroker(
     boolean started) {
 
   /**
-   * Returns the host part of the broker's address, which also applies to its liveness and client
+   * Returns the host part of the broker's address, which also applies to its data and client
    * ports.
    */
   public String host() {

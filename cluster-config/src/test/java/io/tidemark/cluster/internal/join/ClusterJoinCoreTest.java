@@ -130,7 +130,7 @@ class ClusterJoinCoreTest {
   }
 
   @Test
-  void a_node_still_joins_if_a_firewall_rejects_the_liveness_port_of_every_member() {
+  void a_node_still_joins_if_a_firewall_rejects_the_data_port_of_every_member() {
     recognize(List.of(2L, 3L));
     refusing = Set.of(2, 3);
 

@@ -37,7 +37,7 @@ public record ProduceValidation(
       return new ProduceValidation(batch, ErrorCode.NONE, "", bytes[0]);
     } catch (RecordTooLargeException e) {
       String remedy =
-          "; send less, or raise the topic's max-message-bytes, or Akka's frame size if that is lower";
+          "; send less, or raise the topic's max-message-bytes, or tidemark.max-frame-size if that is lower";
       return new ProduceValidation(
           null, ErrorCode.MESSAGE_TOO_LARGE, e.getMessage() + remedy, bytes[0]);
     } catch (CorruptRecordException e) {

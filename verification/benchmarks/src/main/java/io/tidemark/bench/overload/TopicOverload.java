@@ -107,7 +107,9 @@ final class TopicOverload {
     LongAdder offered = new LongAdder();
     long before = tally.acknowledged();
     List<RecordWriter> writers =
-        startWriters(producers, inFlight -> droppingExcess(inFlight, factor * capacity / PRODUCERS, offered));
+        startWriters(
+            producers,
+            inFlight -> droppingExcess(inFlight, factor * capacity / PRODUCERS, offered));
     pause(time.seconds());
     double percent = 100 * (tally.acknowledged() - before) / (capacity * time.seconds());
     double offeredFactor = offered.sum() / (capacity * time.seconds());
@@ -157,12 +159,13 @@ final class TopicOverload {
     return producers;
   }
 
-  private List<RecordWriter> startWriters(List<Producer<ByteBuffer, ByteBuffer>> producers, Function<InFlightLimit, SendSchedule> scheduleOf) {
+  private List<RecordWriter> startWriters(
+      List<Producer<ByteBuffer, ByteBuffer>> producers,
+      Function<InFlightLimit, SendSchedule> scheduleOf) {
     List<RecordWriter> writers = new ArrayList<>();
     for (var producer : producers) {
       var inFlight = new InFlightLimit(BYTES_IN_FLIGHT_PER_PRODUCER, RECORD_BYTES);
-      var target =
-          new RecordWriter.Target(producer, TOPIC, RECORD_BYTES, /* commitNanos= */ 0);
+      var target = new RecordWriter.Target(producer, TOPIC, RECORD_BYTES, /* commitNanos= */ 0);
       writers.add(
           new RecordWriter(
               target, tally, inFlight, scheduleOf.apply(inFlight), RecordWriter.Key.NONE));

@@ -48,7 +48,7 @@ import picocli.CommandLine.Option;
 @Command(
     name = "attack",
     description = {
-      "Writes at a fixed rate while a hostile client attacks the data, liveness, client, Kafka and management"
+      "Writes at a fixed rate while a hostile client attacks the data, client, Kafka and management"
           + " ports of nodes with heaps of 256 MB; with TLS also Artery's. It needs --security secret or tls, and Linux.",
       "The attacker first floods the controller's node. Then it attacks during every other second, and the write latency is reported with and without the attack."
     })

@@ -216,7 +216,7 @@ final class TransactionRules {
     if (transaction.partitions.size() + add.partitions().size() > maxPartitions) {
       return errorResponse(
           ErrorCode.INVALID_REQUEST,
-          "a transaction can write to %s partitions; use smaller transactions, or raise Akka's frame size to 2 MiB",
+          "a transaction can write to %s partitions; use smaller transactions, or raise tidemark.max-frame-size to 2 MiB",
           maxPartitions);
     }
     transaction.addPartitions(add.partitions(), nowMs);

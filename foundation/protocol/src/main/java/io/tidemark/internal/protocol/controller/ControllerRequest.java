@@ -165,7 +165,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param incarnation a new ID for each start of the process
    * @param clusterId the cluster to which the directory's data belongs; null when it has none yet
    * @param address {@code host:port} of its actor system
-   * @param livenessPort a port that is open while the process lives; 0 for none
+   * @param livenessPort the port for other nodes, which is open while the process lives
    * @param maxMessageBytes maximum message size of its transport
    * @param clean whether all acknowledged writes are certainly still there since the last run
    * @param lost partitions whose replicas' logs have disappeared from the directory since the last
@@ -534,7 +534,7 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    * @param proposals at most {@link #MAX_PROPOSALS}
    */
   record AlterPartitions(List<AlterPartition> proposals) implements ControllerRequest {
-    /** Keeps the request and its response within Artery's default frame size. */
+    /** Keeps the request and its response within the smallest frame size of a node. */
     public static final int MAX_PROPOSALS = 400;
   }
 
