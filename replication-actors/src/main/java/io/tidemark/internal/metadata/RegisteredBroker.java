@@ -53,8 +53,7 @@ public record RegisteredBroker(
     boolean started) {
 
   /**
-   * Returns the host part of the broker's address, which also applies to its data and client
-   * ports.
+   * Returns the host part of the broker's address, which also applies to its data and client ports.
    */
   public String host() {
     return address.substring(0, address.lastIndexOf(':'));

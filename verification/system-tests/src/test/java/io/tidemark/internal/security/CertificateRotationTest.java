@@ -39,9 +39,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Three nodes with the four lines of docs/security.md, and the rotation that it describes.
- */
+/** Three nodes with the four lines of docs/security.md, and the rotation that it describes. */
 @Tag("long")
 @Tag("operations")
 class CertificateRotationTest {
