@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.ActorRef;
 import akka.actor.typed.ActorSystem;
+import akka.cluster.Cluster;
 import io.tidemark.failover.internal.EntityLeaseGate;
 import io.tidemark.testkit.TidemarkTestKit;
 import java.io.Serializable;
@@ -16,7 +17,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -29,6 +32,8 @@ class SlowSerializerTest {
 
   /** Keeps each link busy for at least 3 s, which is longer than a session. */
   private static final int COSTLY_MESSAGES_PER_LINK = 150;
+  private static final String PATIENT =
+      "tidemark.controller { session-timeout = 5 s, fetch-timeout = 2 s }\n";
 
   private static final Duration LONGER_THAN_A_SESSION = Duration.ofSeconds(6);
 
@@ -84,10 +89,65 @@ class SlowSerializerTest {
     }
   }
 
+  @BeforeEach
+  void blockSerializers() {
+    SERIALIZERS.drainPermits();
+  }
+
+  @Test
+  void a_node_stays_while_its_serializers_hold_up_akkas_heartbeats() {
+    assertThatBusyFirstNodeStays(
+        "",
+        kit -> {
+          send(kit.node(1), kit.node(2), new SlowToWrite());
+          send(kit.node(1), kit.node(3), new SlowToWrite());
+        });
+  }
+
+  @Test
+  void a_node_stays_while_its_deserializers_hold_up_akkas_heartbeats() {
+    // Which messages share an inbound lane is random, so one message has to occupy all threads.
+    assertThatBusyFirstNodeStays(
+        "akka.remote.default-remote-dispatcher.fork-join-executor"
+            + " { parallelism-min = 1, parallelism-max = 1 }",
+        kit -> send(kit.node(2), kit.node(1), new SlowToRead()));
+  }
+
+  private static void assertThatBusyFirstNodeStays(
+      String settings, Consumer<TidemarkTestKit> occupyThreads) {
+    try (var kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS + PATIENT + settings).start()) {
+      List<ActorSystem<Void>> nodes = IntStream.rangeClosed(1, 3).mapToObj(kit::node).toList();
+      nodes.forEach(Counters::awaitUp);
+      nodes.forEach(Counters::startOn);
+      askAll(kit.node(1));
+
+      try {
+        occupyThreads.accept(kit);
+        await(() -> !reachesAll(nodes.get(1)) && !reachesAll(nodes.get(2)));
+        outlastSession();
+      } finally {
+        SERIALIZERS.release(LINKS);
+      }
+
+      await(EntityLeaseGate.of(nodes.getFirst().classicSystem())::isOpen);
+      await(() -> nodes.stream().allMatch(SlowSerializerTest::reachesAll));
+      askAll(kit.node(1));
+      nodes.forEach(it -> assertEquals(List.of(), failoversOf(it)));
+    }
+  }
+
+  private static boolean reachesAll(ActorSystem<Void> node) {
+    return Cluster.get(node.classicSystem()).state().getUnreachable().isEmpty();
+  }
+
+  private static void outlastSession() {
+    long earlierLeasesExpiredNanos = System.nanoTime() + LONGER_THAN_A_SESSION.toNanos();
+    await(() -> System.nanoTime() - earlierLeasesExpiredNanos > 0);
+  }
+
   @Test
   void serializers_that_block_all_links_cause_no_election_and_no_lease_expiry() {
-    String patient = "tidemark.controller { session-timeout = 5 s, fetch-timeout = 2 s }";
-    try (var kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS + patient).start()) {
+    try (var kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS + PATIENT).start()) {
       List<ActorSystem<Void>> nodes = IntStream.rangeClosed(1, 3).mapToObj(kit::node).toList();
       nodes.forEach(Counters::awaitUp);
       nodes.forEach(Counters::startOn);
@@ -99,8 +159,7 @@ class SlowSerializerTest {
         await(() -> SERIALIZERS.getQueueLength() >= nodes.size());
         sendOnAllLinks(nodes, new SlowToWrite());
 
-        long earlierLeasesExpiredNanos = System.nanoTime() + LONGER_THAN_A_SESSION.toNanos();
-        await(() -> System.nanoTime() - earlierLeasesExpiredNanos > 0);
+        outlastSession();
         for (ActorSystem<Void> node : nodes) {
           await(EntityLeaseGate.of(node.classicSystem())::isOpen);
         }
@@ -121,10 +180,13 @@ class SlowSerializerTest {
 
   private static void sendOnAllLinks(List<ActorSystem<Void>> nodes, Object message) {
     for (ActorSystem<Void> from : nodes) {
-      nodes.stream()
-          .filter(to -> to != from)
-          .map(to -> from.classicSystem().actorSelection(to.address() + "/user/nobody"))
-          .forEach(it -> it.tell(message, ActorRef.noSender()));
+      nodes.stream().filter(to -> to != from).forEach(to -> send(from, to, message));
     }
+  }
+
+  private static void send(ActorSystem<Void> from, ActorSystem<Void> to, Object message) {
+    from.classicSystem()
+        .actorSelection(to.address() + "/user/nobody")
+        .tell(message, ActorRef.noSender());
   }
 }

@@ -125,6 +125,9 @@ public final class SimulatedLeaseHolder {
       } else if (effect instanceof FailoverEffect.Revoke revoke) {
         broker.forwardToController(
             revoke.request(), response -> sim.coverage.count("revoke-" + response.error()));
+      } else if (effect instanceof FailoverEffect.ProbeRemoting probe) {
+        // The simulation has no serializers, so only the network makes a member unreachable.
+        core.handleProbeResult(probe.member().uid(), /* isBlocked= */ true);
       } else if (effect instanceof FailoverEffect.Down down) {
         sim.coverage.count("member-down");
         member.down(down.member().uid());

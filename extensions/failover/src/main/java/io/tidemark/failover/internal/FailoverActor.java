@@ -71,6 +71,8 @@ final class FailoverActor extends AbstractActorWithTimers {
 
   private record RenewalResponded(long requestId, ControllerResponse response) {}
 
+  private record Probed(long uid, boolean isBlocked) {}
+
   private record Tick() {}
 
   private final LoggingAdapter log = Logging.getLogger(getContext().getSystem(), this);
@@ -164,6 +166,7 @@ final class FailoverActor extends AbstractActorWithTimers {
         .match(MetadataChanged.class, this::onMetadataChanged)
         .match(MemberEvent.class, this::onMemberChanged)
         .match(RenewalResponded.class, this::onRenewalResponded)
+        .match(Probed.class, it -> core.handleProbeResult(it.uid(), it.isBlocked()))
         .match(ReachabilityEvent.class, event -> scheduleTickSoon())
         .match(Tick.class, tick -> onTimerFired())
         .match(ThisActorSystemQuarantinedEvent.class, this::onQuarantined)
@@ -314,9 +317,32 @@ final class FailoverActor extends AbstractActorWithTimers {
             startedNode()
                 .broker()
                 .sendToController(Caller.APPLICATION, revoke.request(), response -> {});
+        case FailoverEffect.ProbeRemoting probe -> probeRemoting(probe.member().uid());
         case FailoverEffect.Down down -> downMember(down.member());
         case FailoverEffect.ShutDownNode _ -> shutDownNode();
         case FailoverEffect.Report report -> logReport(report);
+      }
+    }
+  }
+
+  /**
+   * Uses a thread of its own, because a hanging disk can occupy the dispatcher for blocking work.
+   */
+  private void probeRemoting(long uid) {
+    akka.actor.ActorSystem system = getContext().getSystem();
+    if (!system.settings().config().getString("akka.remote.artery.transport").endsWith("tcp")) {
+      // With UDP, a healthy member would refuse the connection too.
+      return;
+    }
+    ActorRef self = getSelf();
+    for (Member member : cluster.state().getMembers()) {
+      if (member.uniqueAddress().longUid() == uid) {
+        Runnable probe =
+            () ->
+                self.tell(
+                    new Probed(uid, RemotingProbe.isBlocked(member.address())),
+                    ActorRef.noSender());
+        FatalFailureMonitor.get(system).startThread("tidemark-remoting-probe", probe);
       }
     }
   }

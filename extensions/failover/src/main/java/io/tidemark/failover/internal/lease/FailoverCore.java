@@ -7,6 +7,7 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import io.tidemark.failover.internal.lease.ClusterMembershipView.MembershipPhase;
 import io.tidemark.failover.internal.lease.ClusterMembershipView.Observation;
 import io.tidemark.failover.internal.lease.FailoverEffect.Down;
+import io.tidemark.failover.internal.lease.FailoverEffect.ProbeRemoting;
 import io.tidemark.failover.internal.lease.FailoverEffect.RenewLease;
 import io.tidemark.failover.internal.lease.FailoverEffect.Report;
 import io.tidemark.failover.internal.lease.FailoverEffect.Revoke;
@@ -92,6 +93,12 @@ public final class FailoverCore {
    */
   private final Set<Long> reportedBrokenLinks = new HashSet<>();
 
+  /**
+   * Whether a probe has found the remoting port blocked, for each member that was probed since it
+   * became unreachable from here. One probe is enough, and more could fill a busy port's backlog.
+   */
+  private final Map<Long, Boolean> isPortBlockedByUid = new HashMap<>();
+
   /** Measures for how long each member has been fenced with an expired session. */
   private final MemberConditionTimer sessionExpiredTimer = new MemberConditionTimer();
 
@@ -168,6 +175,11 @@ public final class FailoverCore {
   /** Handles the controller's response to a lease renewal ({@link RenewLease}). */
   public void handleRenewalResponse(long requestId, ControllerResponse response, long nowNanos) {
     lease.handleRenewalResponse(requestId, response, nowNanos);
+  }
+
+  /** Handles the result of a {@link ProbeRemoting}, unless the member has been reached since. */
+  public void handleProbeResult(long uid, boolean isBlocked) {
+    isPortBlockedByUid.replace(uid, isBlocked);
   }
 
   /** Shuts this node down, because another member has quarantined it permanently. */
@@ -385,9 +397,10 @@ public final class FailoverCore {
       reconnectingUntilNanos = nowNanos + unreachableTimeoutNanos;
     }
     Set<Observation> observed = hasLease && !reachesNobody ? cluster.unreachable() : Set.of();
-    unreachableFromHereTimer.update(
-        cluster.uidsWhere(it -> observed.contains(new Observation(node.uid(), it.uid()))),
-        nowNanos);
+    Set<Long> unreachableFromHere =
+        cluster.uidsWhere(it -> observed.contains(new Observation(node.uid(), it.uid())));
+    unreachableFromHereTimer.update(unreachableFromHere, nowNanos);
+    isPortBlockedByUid.keySet().retainAll(unreachableFromHere);
   }
 
   /** Returns whether the member is a registered broker that meets the condition. */
@@ -481,6 +494,10 @@ public final class FailoverCore {
         effects.add(Report.warning(message.formatted(broker.id(), member.address())));
       }
       requestRevocation(broker, self, nowNanos, effects);
+    } else if (nowNanos >= reconnectingUntilNanos
+        && unreachableFromHereTimer.hasLasted(member, 0)
+        && isPortBlockedByUid.putIfAbsent(member.uid(), false) == null) {
+      effects.add(new ProbeRemoting(member));
     }
   }
 
@@ -488,6 +505,9 @@ public final class FailoverCore {
    * Returns whether Akka's remoting has failed for this member alone. Its heartbeats and lease
    * renewals take another connection, so its session does not expire, although its entities are
    * unreachable. Unlike with a single broken link, it is clear at once which node has to go.
+   *
+   * <p>Akka's heartbeats also stop while slow serializers occupy the member's remoting threads.
+   * That passes, so a member whose port accepts connections gets as much time as a broken link.
    */
   private boolean hasRemotingFailed(
       OtherMember member, RegisteredBroker broker, ClusterMembershipView cluster, long nowNanos) {
@@ -496,6 +516,7 @@ public final class FailoverCore {
     long timeoutNanos =
         Math.max(node.sessionTimeoutNanos() / 2, node.sessionTimeoutNanos() - SECONDS.toNanos(1));
     return broker.started()
+        && isPortBlockedByUid.getOrDefault(member.uid(), false)
         && nowNanos >= reconnectingUntilNanos
         && unreachableFromHereTimer.hasLasted(member, timeoutNanos)
         && PartialPartitionResolver.isUnreachableForSeveral(member, cluster, brokers)

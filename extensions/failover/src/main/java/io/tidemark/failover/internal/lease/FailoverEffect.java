@@ -23,6 +23,12 @@ public sealed interface FailoverEffect {
   /** Asks the controller to revoke a lease. The result arrives through the metadata. */
   record Revoke(RevokeLease request) implements FailoverEffect {}
 
+  /**
+   * Tries a TCP connection to a member's port for Akka's remoting. The result goes to {@link
+   * FailoverCore#handleProbeResult}.
+   */
+  record ProbeRemoting(OtherMember member) implements FailoverEffect {}
+
   /** Removes a member of the Akka cluster, which cannot run entities any more. */
   record Down(OtherMember member) implements FailoverEffect {}
 

@@ -17,6 +17,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.failover.internal.lease.ClusterMembershipView.Observation;
 import io.tidemark.failover.internal.lease.FailoverEffect.Down;
+import io.tidemark.failover.internal.lease.FailoverEffect.ProbeRemoting;
 import io.tidemark.failover.internal.lease.FailoverEffect.RenewLease;
 import io.tidemark.failover.internal.lease.FailoverEffect.Report;
 import io.tidemark.failover.internal.lease.FailoverEffect.Revoke;
@@ -55,6 +56,7 @@ class FailoverCoreTest {
   private final Map<Integer, RegisteredBroker> brokers = new TreeMap<>();
   private final List<FailoverEffect> effects = new ArrayList<>();
   private long offset;
+  private boolean areRemotingPortsBlocked = true;
 
   private ClusterMembershipView cluster(OtherMember... others) {
     return new ClusterMembershipView(true, List.of(others), observed, Map.of());
@@ -100,6 +102,8 @@ class FailoverCoreTest {
       if (effect instanceof RenewLease confirm) {
         core.handleRenewalResponse(
             confirm.requestId(), new SessionConfirmed(ErrorCode.NONE, 2_000), now);
+      } else if (effect instanceof ProbeRemoting probe) {
+        core.handleProbeResult(probe.member().uid(), areRemotingPortsBlocked);
       }
       effects.add(effect);
     }
@@ -404,6 +408,37 @@ class FailoverCoreTest {
 
     assertEquals(List.of("1 takes over from 3"), revocations());
     assertFalse(isDowned(UNREACHABLE), "its lease is still valid");
+  }
+
+  @Test
+  void an_unreachable_member_whose_port_accepts_connections_gets_the_time_of_a_broken_link() {
+    startThree();
+    advanceThrough(100 * MS, STABLE_AFTER, OTHER, member(3));
+    areRemotingPortsBlocked = false;
+    observed.addAll(List.of(new Observation(1, 3), new Observation(2, 3)));
+
+    advanceThrough(STABLE_AFTER, 2 * STABLE_AFTER - 100 * MS, OTHER, UNREACHABLE);
+    assertEquals(List.of(), revocations());
+    assertThat(effects).containsOnlyOnce(new ProbeRemoting(UNREACHABLE));
+    advanceTo(2 * STABLE_AFTER, OTHER, UNREACHABLE);
+
+    assertEquals(List.of("1 takes over from 3"), revocations());
+  }
+
+  @Test
+  void a_port_that_was_blocked_earlier_does_not_count_against_a_busy_member() {
+    startThree();
+    advanceThrough(100 * MS, STABLE_AFTER, OTHER, member(3));
+    observed.add(new Observation(1, 3));
+    advanceTo(STABLE_AFTER, OTHER, UNREACHABLE);
+    observed.clear();
+    advanceTo(STABLE_AFTER + 100 * MS, OTHER, member(3));
+
+    areRemotingPortsBlocked = false;
+    observed.addAll(List.of(new Observation(1, 3), new Observation(2, 3)));
+    advanceThrough(STABLE_AFTER + 200 * MS, STABLE_AFTER + 10_000 * MS, OTHER, UNREACHABLE);
+
+    assertEquals(List.of(), revocations());
   }
 
   @Test
