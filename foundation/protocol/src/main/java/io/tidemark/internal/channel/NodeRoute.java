@@ -114,6 +114,12 @@ final class NodeRoute {
   /** The node's port, or 0 until it is known. */
   private int port;
 
+  /**
+   * The port of a registration that arrived while another port worked, or 0 if there is none. It
+   * may be that of an earlier process, so it is tried only when the working port fails.
+   */
+  private int untriedPort;
+
   private String portToken = "";
 
   /** Where a control connection was last accepted, or null if none was. */
@@ -195,8 +201,9 @@ final class NodeRoute {
   /** Keeps the node connected from now on, and tells the observer about its process's port. */
   synchronized void addObserver(PeerObserver observer, int registeredPort) {
     observers.put(observer, registeredPort);
-    port = registeredPort;
+    untriedPort = control.isOpen ? registeredPort : 0;
     if (!control.isOpen) {
+      port = registeredPort;
       // What an earlier process has accepted says nothing about this one, which may have moved.
       reachedAddress = null;
       needsResolution = true;
@@ -214,6 +221,7 @@ final class NodeRoute {
   synchronized void handleLocated(int locatedPort, String locatedToken) {
     long now = network.now();
     needsLookup = false;
+    untriedPort = 0;
     if (locatedPort != port || !locatedToken.equals(portToken)) {
       port = locatedPort;
       portToken = locatedToken;
@@ -310,6 +318,10 @@ final class NodeRoute {
 
   private void handleControlFailure(InetSocketAddress address, Outcome outcome, String reason) {
     failure = reason;
+    if (untriedPort != 0) {
+      port = untriedPort;
+      untriedPort = 0;
+    }
     if (outcome == Outcome.ACCEPTED) {
       reachedAddress = address;
     } else if (outcome == Outcome.REFUSED) {

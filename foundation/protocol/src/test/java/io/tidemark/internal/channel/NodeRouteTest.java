@@ -203,6 +203,19 @@ class NodeRouteTest implements NodeRoute.Network, PeerObserver {
   }
 
   @Test
+  void a_registered_port_replaces_a_working_one_only_when_that_fails() {
+    observeRunningNode();
+    route.handleOpened(lastControlAttempt());
+
+    route.addObserver(this, PORT + 1);
+    closeControl(NodeRoute.Outcome.ACCEPTED);
+    assertThat(lastControlAttempt().address().getPort()).isEqualTo(PORT);
+
+    closeControl(NodeRoute.Outcome.REFUSED);
+    assertThat(lastControlAttempt().address().getPort()).isEqualTo(PORT + 1);
+  }
+
+  @Test
   void a_connected_node_costs_no_timer_and_no_lookup() {
     observeRunningNode();
     route.handleOpened(lastControlAttempt());
