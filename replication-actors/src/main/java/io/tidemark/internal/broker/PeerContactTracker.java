@@ -12,7 +12,8 @@ import java.util.UUID;
  * heartbeats arrive nevertheless, so the controller would make it a leader that this peer and its
  * clients cannot reach. A fenced broker may catch up, but neither leads nor joins an ISR.
  *
- * <p>A dead peer delays the start only until the controller has fenced it.
+ * <p>A dead peer delays the start only until the controller has fenced it. The node also reports a
+ * peer as reached when it gives up waiting for it.
  *
  * <p>Invariant: once this process has been unfenced, it never asks for the fence again. A peer that
  * starts later has to wait itself.

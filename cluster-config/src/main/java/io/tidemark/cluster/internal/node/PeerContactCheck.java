@@ -1,5 +1,7 @@
 package io.tidemark.cluster.internal.node;
 
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
 import akka.actor.Cancellable;
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.DispatcherSelector;
@@ -8,7 +10,9 @@ import io.tidemark.cluster.internal.NodeMetadataCache;
 import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
+import io.tidemark.internal.text.EscapingLogger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +22,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.slf4j.Logger;
 
 /**
  * Waits until a starting node has a connection to each running peer, and reports each one to the
@@ -27,10 +32,16 @@ import java.util.stream.Stream;
  * node's previous IP address. This class is thread-safe.
  *
  * <p>A peer counts as running unless the controller has fenced it or it is shutting down, so a peer
- * that has crashed or is paused delays the node by at most a session timeout. Once the check has
- * passed, it is over: a peer that starts later has to wait itself.
+ * that has crashed or is paused delays the node by at most a session timeout. {@link AwaitedPeers}
+ * limits the wait for a silent peer, which the status then names until it is connected or fenced.
+ * Once the check has passed, a peer that starts later has to wait itself.
  */
 final class PeerContactCheck {
+  private static final Logger LOG = EscapingLogger.of(PeerContactCheck.class);
+  private static final String SILENT_PEER_PROBLEM =
+      "that node is in service, but does not answer through Akka's remoting, so the two nodes cannot"
+          + " replicate from each other. Check that Akka's port is open in both directions, and"
+          + " that no DNS cache has an old address";
   private static final Duration INTERVAL = Duration.ofMillis(50);
 
   private final ActorSystem<?> system;
@@ -38,7 +49,12 @@ final class PeerContactCheck {
   private final List<String> configuredVoters;
   private final PeerConnections connections;
   private final CompletableFuture<Cancellable> timer = new CompletableFuture<>();
-  private final Set<String> reachedPeers = ConcurrentHashMap.newKeySet();
+  private final AwaitedPeers awaitedPeers = new AwaitedPeers();
+
+  /** The peers that are no longer awaited, because they were connected or stayed silent. */
+  private final Set<String> settledPeers = ConcurrentHashMap.newKeySet();
+
+  private final Set<String> silentPeers = ConcurrentHashMap.newKeySet();
   private volatile boolean hasPassed;
 
   PeerContactCheck(ActorSystem<?> system, NodeMetadataCache metadata, List<String> voters) {
@@ -51,7 +67,7 @@ final class PeerContactCheck {
   /**
    * Looks at the connections periodically until the check has passed.
    *
-   * @param onReached receives the {@code host:port} of each peer that has reached this node
+   * @param onReached receives the {@code host:port} of each peer that is no longer awaited
    */
   void start(Consumer<String> onReached, Runnable onPassed) {
     FatalFailureMonitor failureMonitor = FatalFailureMonitor.get(system);
@@ -66,21 +82,57 @@ final class PeerContactCheck {
                 system.dispatchers().lookup(dispatcher)));
   }
 
-  /**
-   * Reports the new connections, and ends the check if all running peers are known and have one.
-   */
+  /** Passes the check once all running peers are known, and none of them is awaited. */
   private void check(Consumer<String> onReached, Runnable onPassed) {
     boolean isInService = metadata.isReady();
     List<String> peers = requiredPeers();
+    if (!hasPassed) {
+      settle(peers, onReached);
+      if (settledPeers.containsAll(peers) && isInService) {
+        hasPassed = true;
+        onPassed.run();
+      }
+    }
+    reportSilentPeers(peers);
+    if (hasPassed && silentPeers.isEmpty()) {
+      timer.thenAccept(Cancellable::cancel);
+    }
+  }
+
+  /** Ends the wait for the peers that are connected, or have been silent for too long. */
+  private void settle(List<String> peers, Consumer<String> onReached) {
     for (String peer : peers) {
-      if (connections.isConnectedTo(peer) && reachedPeers.add(peer)) {
+      if (connections.isConnectedTo(peer) && settledPeers.add(peer)) {
         onReached.accept(peer);
       }
     }
-    if (reachedPeers.containsAll(peers) && isInService) {
-      hasPassed = true;
-      timer.thenAccept(Cancellable::cancel);
-      onPassed.run();
+    // Before its registration, the node cannot know whether a silent peer runs.
+    List<String> missing =
+        metadata.isRegistered(metadata.image())
+            ? peers.stream().filter(it -> !settledPeers.contains(it)).toList()
+            : List.of();
+    for (String peer :
+        awaitedPeers.findOverdue(missing, connections::isPortBlocked, System.nanoTime())) {
+      LOG.warn(
+          "This node starts without a connection to the node at {} after {} s: {}",
+          peer,
+          NANOSECONDS.toSeconds(AwaitedPeers.MAX_WAIT_NANOS),
+          SILENT_PEER_PROBLEM);
+      silentPeers.add(peer);
+      settledPeers.add(peer);
+      onReached.accept(peer);
+    }
+  }
+
+  private void reportSilentPeers(List<String> runningPeers) {
+    for (String peer : silentPeers) {
+      String task = "The first connection to the node at " + peer;
+      if (runningPeers.contains(peer) && !connections.isConnectedTo(peer)) {
+        BackgroundFailures.get(system).report(task, SILENT_PEER_PROBLEM);
+      } else {
+        BackgroundFailures.get(system).clear(task);
+        silentPeers.remove(peer);
+      }
     }
   }
 
@@ -91,7 +143,7 @@ final class PeerContactCheck {
   Optional<String> describeWaitForPeers() {
     return hasPassed
         ? Optional.empty()
-        : describeWaitFor(requiredPeers().stream().filter(it -> !reachedPeers.contains(it)));
+        : describeWaitFor(requiredPeers().stream().filter(it -> !settledPeers.contains(it)));
   }
 
   /**

@@ -370,6 +370,13 @@ final class NodeRoute {
     return kind == ConnectionKind.CONTROL ? control : records;
   }
 
+  /** Returns whether the node has answered a lookup, but the connection to its port fails. */
+  synchronized boolean isPortBlocked() {
+    return answeringSinceNanos != null
+        && failure != null
+        && !outbox.isConnected(ConnectionKind.CONTROL);
+  }
+
   /** Returns the node's last known port, or 0 if none is known. */
   synchronized int port() {
     return port;

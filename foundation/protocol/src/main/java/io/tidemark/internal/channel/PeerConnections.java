@@ -279,6 +279,21 @@ public final class PeerConnections implements Extension {
     return peer != null && peer.outbox().isConnected(ConnectionKind.CONTROL);
   }
 
+  /** Returns whether the node answers through Akka's remoting, but not on its port for nodes. */
+  public boolean isPortBlocked(String address) {
+    PeerDialer peer = peers.get(parseAddress(address));
+    return peer != null && peer.route().isPortBlocked();
+  }
+
+  /** Returns the {@code host:port} of each port for which {@link #isPortBlocked} holds. */
+  public List<String> blockedPorts() {
+    return peers.entrySet().stream()
+        .filter(it -> it.getValue().route().isPortBlocked())
+        .map(it -> it.getKey().getHost().orElseThrow() + ":" + it.getValue().route().port())
+        .sorted()
+        .toList();
+  }
+
   /** Returns the last known port of another node, or 0 if that node has not told its port. */
   public int portOf(String address) {
     PeerDialer peer = peers.get(parseAddress(address));

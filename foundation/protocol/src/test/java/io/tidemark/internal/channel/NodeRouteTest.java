@@ -203,6 +203,20 @@ class NodeRouteTest implements NodeRoute.Network, PeerObserver {
   }
 
   @Test
+  void a_port_counts_as_blocked_only_while_its_node_answers_lookups_and_is_not_connected() {
+    route.addObserver(this, PORT);
+    route.handleResolved(HOST);
+    closeControl(NodeRoute.Outcome.UNANSWERED);
+    assertThat(route.isPortBlocked()).isFalse();
+
+    route.handleLocated(PORT, "token");
+    assertThat(route.isPortBlocked()).isTrue();
+
+    route.handleOpened(lastControlAttempt());
+    assertThat(route.isPortBlocked()).isFalse();
+  }
+
+  @Test
   void a_registered_port_replaces_a_working_one_only_when_that_fails() {
     observeRunningNode();
     route.handleOpened(lastControlAttempt());
