@@ -110,6 +110,10 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   private @Nullable SelectionKey key;
   private volatile Runnable cancelHandshakeDeadline = () -> {};
   private volatile long lastReceivedAtNanos;
+
+  /** How many frames have arrived during the handshake. Only the handshake's loop uses it. */
+  private int handshakeFrames;
+
   private volatile boolean connected;
   private volatile boolean connectionRefused;
   private volatile boolean peerRejected;
@@ -168,18 +172,19 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   }
 
   /**
-   * Closes the connection if its handshake has not ended after one more period. A TLS handshake in
-   * which the peer has sent something meanwhile gets another period. A starting node with little
+   * Closes the connection if its handshake has not ended after one more period. A handshake in
+   * which the peer has sent a whole frame meanwhile, or anything with TLS, gets another period. A starting node with little
    * CPU time runs dozens of handshakes at once, and abandoning them would only add to its work.
    */
   private void scheduleHandshakeDeadline(int period) {
     long receivedAtBefore = lastReceivedAtNanos;
+    int framesBefore = handshakeFrames;
     cancelHandshakeDeadline =
         currentLoop()
             .schedule(
                 ConnectionLimits.HANDSHAKE_TIMEOUT_NANOS,
                 () -> {
-                  boolean isProgressing = tls != null && lastReceivedAtNanos != receivedAtBefore;
+                  boolean isProgressing = handshakeFrames != framesBefore || (tls != null && lastReceivedAtNanos != receivedAtBefore);
                   if (isProgressing
                       && period < ConnectionLimits.MAX_HANDSHAKE_PERIODS
                       && !closed.isDone()) {
@@ -352,6 +357,9 @@ public final class FramedConnection implements SelectorLoop.Selectable {
   }
 
   private void dispatchFrame(ByteBuffer frame) {
+    if (servingLoop == null) {
+      handshakeFrames++;
+    }
     byte frameKind = frame.get();
     boolean isPing = frameKind == FrameFormat.PING && servingLoop != null && !frame.hasRemaining();
     if (!isPing && !closed.isDone()) {

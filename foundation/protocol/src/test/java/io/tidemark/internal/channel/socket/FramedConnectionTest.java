@@ -9,6 +9,8 @@ import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
 import java.nio.channels.ServerSocketChannel;
 import java.nio.channels.SocketChannel;
+import java.time.Duration;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 class FramedConnectionTest {
@@ -29,6 +31,24 @@ class FramedConnectionTest {
       }
 
       assertThat(connection.closed()).isCompletedWithValue("the other side does not read its data");
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void a_handshake_without_tls_gets_another_period_after_a_whole_frame() throws IOException {
+    try (var loop = new SelectorLoop(Thread::new, "test-loop", /* runsActors= */ false);
+        var server = ServerSocketChannel.open().bind(new InetSocketAddress("127.0.0.1", 0));
+        var peer = SocketChannel.open(server.getLocalAddress())) {
+      peer.write(ByteBuffer.allocate(5).putInt(1).put(FrameFormat.HELLO).flip());
+      var connection = new FramedConnection(server.accept(), /* tls= */ null, fault -> {});
+      connection.registerWith(loop);
+
+      loop.schedule(0, () -> connection.startHandshake((kind, body) -> {}, /* target= */ null));
+
+      assertThat(connection.closed())
+          .succeedsWithin(Duration.ofSeconds(30))
+          .isEqualTo("no greeting within 6 s");
     }
   }
 
