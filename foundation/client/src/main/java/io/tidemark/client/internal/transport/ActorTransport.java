@@ -14,6 +14,7 @@ import io.tidemark.internal.wire.ActorSystemIdentity;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -78,6 +79,11 @@ public final class ActorTransport implements BrokerTransport {
   @Override
   public void tellReplica(String address, ReplicaMessage.Ask ask) {
     peers.sendRequest(address, ask);
+  }
+
+  @Override
+  public List<String> blockedDataPorts() {
+    return peers.blockedPorts();
   }
 
   /**

@@ -4,6 +4,7 @@ import akka.actor.typed.ActorRef;
 import io.tidemark.internal.wire.BrokerMessage;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 
@@ -29,4 +30,9 @@ public interface BrokerTransport {
 
   /** Closes the connections that this transport owns. Those of the actor system stay open. */
   default void close() {}
+
+  /** Returns the {@code host:port} of the data ports that fail although their nodes run. */
+  default List<String> blockedDataPorts() {
+    return List.of();
+  }
 }

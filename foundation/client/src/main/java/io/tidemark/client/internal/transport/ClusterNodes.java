@@ -139,7 +139,7 @@ public final class ClusterNodes {
   /**
    * Adds to the reason for a timeout what the client's own node waits for, if that node is not
    * ready. The node logs this too, but a new application often has no logging backend yet. It also
-   * says if the brokers respond, but with outdated metadata.
+   * says if the brokers respond, but with outdated metadata, and names blocked data ports.
    */
   public String explain(ErrorCode error, String reason) {
     if (!error.isRetriable()) {
@@ -149,10 +149,16 @@ public final class ClusterNodes {
       return reason
           + " (the last broker that answered has older metadata than this client has already seen; check that the brokers can reach the controller quorum)";
     }
+    List<String> blockedPorts = transport.blockedDataPorts();
+    String withPorts =
+        blockedPorts.isEmpty()
+            ? reason
+            : "%s (the data ports %s cannot be reached, although their nodes run; open tidemark.ports.data to this host, and check tidemark.security)"
+                .formatted(reason, blockedPorts);
     return localWaitReason
         .get()
-        .map(wait -> "%s (this node is not ready, and waits for %s)".formatted(reason, wait))
-        .orElse(reason);
+        .map(wait -> "%s (this node is not ready, and waits for %s)".formatted(withPorts, wait))
+        .orElse(withPorts);
   }
 
   /** Sends a message to the next bootstrap broker in the rotation. */

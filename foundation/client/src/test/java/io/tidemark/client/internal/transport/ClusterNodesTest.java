@@ -32,6 +32,7 @@ class ClusterNodesTest implements BrokerTransport {
 
   private final Map<String, Long> offsets = new ConcurrentHashMap<>(Map.of("a:1", 10L, "b:1", 20L));
   private final ClusterNodes nodes = new ClusterNodes(this, List.of("a:1", "b:1"));
+  private List<String> blockedDataPorts = List.of();
 
   private long lookUp() throws Exception {
     return new RequestRetrier(nodes, TIMEOUT)
@@ -75,6 +76,19 @@ class ClusterNodesTest implements BrokerTransport {
         new ReplicaMessage.Ask(1, new DeleteRecordsRequest(partition, 1, 5), sender.getRef()));
 
     assertThat(sender.receiveMessage().response().error().isRetriable()).isTrue();
+  }
+
+  @Test
+  void the_reason_for_a_timeout_names_a_blocked_data_port() {
+    blockedDataPorts = List.of("a:2");
+
+    assertThat(nodes.explain(ErrorCode.REQUEST_TIMED_OUT, "no answer"))
+        .contains("no answer", "[a:2]", "tidemark.ports.data");
+  }
+
+  @Override
+  public List<String> blockedDataPorts() {
+    return blockedDataPorts;
   }
 
   @Override
