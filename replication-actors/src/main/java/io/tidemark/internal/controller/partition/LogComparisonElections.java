@@ -192,6 +192,12 @@ public final class LogComparisonElections {
     }
     if (reason == Reason.COMPLETE_REPLICA_IS_LIVE
         && mustHearRunningReplica(partition, logs, changes)) {
+      if (poll.claimWarning()) {
+        String message =
+            "%s stays offline, because the running nodes %s have not reported their logs, which may be the only intact ones. Check those nodes' disks and log output. If you stop them, the election goes on without them, and may lose records";
+        effects.add(
+            new Warn(message.formatted(image.nameOf(partition), silentCompleteReplicas(partition, logs, changes))));
+      }
       return;
     }
     uncleanElectionRequests.remove(partition);
@@ -255,8 +261,14 @@ public final class LogComparisonElections {
       PartitionId partition, LogComparison logs, MetadataBatchBuilder changes) {
     return !logs.hasTwoCompleteLogs()
         && OfflineReplicas.minIsr(changes.image(), partition) > 1
-        && changes.electionOf(partition).liveReplicas(logs.state()).stream()
-            .anyMatch(id -> logs.state().hasAllCommittedRecords(id) && !logs.hasReported(id));
+        && !silentCompleteReplicas(partition, logs, changes).isEmpty();
+  }
+
+  private static List<Integer> silentCompleteReplicas(
+      PartitionId partition, LogComparison logs, MetadataBatchBuilder changes) {
+    return changes.electionOf(partition).liveReplicas(logs.state()).stream()
+        .filter(id -> logs.state().hasAllCommittedRecords(id) && !logs.hasReported(id))
+        .toList();
   }
 
   /** Returns how long the election waits for the next replica before it decides without it. */

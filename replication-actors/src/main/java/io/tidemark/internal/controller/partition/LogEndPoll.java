@@ -30,6 +30,7 @@ final class LogEndPoll {
   private List<Integer> awaitedReplicas = List.of();
   private long waitingSinceNanos;
   private long nextRequestNanos;
+  private boolean hasWarned;
 
   LogEndPoll(PartitionId partition, long nowNanos) {
     this.partition = partition;
@@ -69,6 +70,13 @@ final class LogEndPoll {
   /** Returns the time since a further replica last responded, or since the poll began. */
   long waitedNanos(long nowNanos) {
     return nowNanos - waitingSinceNanos;
+  }
+
+  /** Returns true only the first time, so that a poll's long wait is logged once. */
+  boolean claimWarning() {
+    boolean isFirst = !hasWarned;
+    hasWarned = true;
+    return isFirst;
   }
 
   /**

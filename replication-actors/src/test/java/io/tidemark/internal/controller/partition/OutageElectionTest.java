@@ -127,6 +127,23 @@ class OutageElectionTest {
   }
 
   @Test
+  void a_long_wait_for_a_running_replica_is_logged_once_with_its_node() {
+    reportIntactLogs(1);
+    controller.failOver();
+    restart(1, 2);
+
+    controller.run(EXTENDED_WAIT - SESSION_TIMEOUT, 1, 2);
+    assertThat(controller.warnings).isEmpty();
+    controller.run(2 * EXTENDED_WAIT, 1, 2);
+
+    assertThat(controller.warnings)
+        .filteredOn(it -> it.contains("the running nodes [2] have not reported"))
+        .singleElement()
+        .asString()
+        .contains("orders");
+  }
+
+  @Test
   void the_wait_for_a_silent_replica_ends_when_its_node_stops() {
     reportIntactLogs(1);
     controller.failOver();
