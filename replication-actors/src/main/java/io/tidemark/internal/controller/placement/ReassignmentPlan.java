@@ -63,7 +63,7 @@ public record ReassignmentPlan(List<Move> moves, int running, Map<Obstacle, Inte
         "half of the nodes or more are down; start them, or drain those that are gone for good"),
     NO_LEADER("the partition has no leader to copy from"),
     PROVISIONAL_LEADER(
-        "the leader's log must first be compared with that of a replica that is down; start its node, or drain that node if it is gone for good"),
+        "the leader's log must first be compared with that of a replica that is offline; start its node if that is down, repair its disk and restart it if it runs, or drain it if the replica is gone for good"),
     NO_NODE("each running, active node already has a replica; add a node"),
     NO_SPACE("the disks of all other nodes are above tidemark.healing.max-disk-usage-percent"),
     DISK_FULL("the disk of the new replica is full"),
