@@ -125,7 +125,7 @@ final class PeerContactCheck {
   }
 
   private void reportSilentPeers(List<String> runningPeers) {
-    for (String peer : silentPeers) {
+    for (String peer : List.copyOf(silentPeers)) {
       String task = "The first connection to the node at " + peer;
       if (runningPeers.contains(peer) && !connections.isConnectedTo(peer)) {
         BackgroundFailures.get(system).report(task, SILENT_PEER_PROBLEM);
