@@ -32,6 +32,7 @@ class SlowSerializerTest {
 
   /** Keeps each link busy for at least 3 s, which is longer than a session. */
   private static final int COSTLY_MESSAGES_PER_LINK = 150;
+
   private static final String PATIENT =
       "tidemark.controller { session-timeout = 5 s, fetch-timeout = 2 s }\n";
 
@@ -115,7 +116,8 @@ class SlowSerializerTest {
 
   private static void assertThatBusyFirstNodeStays(
       String settings, Consumer<TidemarkTestKit> occupyThreads) {
-    try (var kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS + PATIENT + settings).start()) {
+    try (var kit =
+        TidemarkTestKit.threeNodes().withSettings(SETTINGS + PATIENT + settings).start()) {
       List<ActorSystem<Void>> nodes = IntStream.rangeClosed(1, 3).mapToObj(kit::node).toList();
       nodes.forEach(Counters::awaitUp);
       nodes.forEach(Counters::startOn);

@@ -196,7 +196,9 @@ public final class LogComparisonElections {
         String message =
             "%s stays offline, because the running nodes %s have not reported their logs, which may be the only intact ones. Check those nodes' disks and log output. If you stop them, the election goes on without them, and may lose records";
         effects.add(
-            new Warn(message.formatted(image.nameOf(partition), silentCompleteReplicas(partition, logs, changes))));
+            new Warn(
+                message.formatted(
+                    image.nameOf(partition), silentCompleteReplicas(partition, logs, changes))));
       }
       return;
     }

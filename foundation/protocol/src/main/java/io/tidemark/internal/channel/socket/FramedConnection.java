@@ -173,8 +173,9 @@ public final class FramedConnection implements SelectorLoop.Selectable {
 
   /**
    * Closes the connection if its handshake has not ended after one more period. A handshake in
-   * which the peer has sent a whole frame meanwhile, or anything with TLS, gets another period. A starting node with little
-   * CPU time runs dozens of handshakes at once, and abandoning them would only add to its work.
+   * which the peer has sent a whole frame meanwhile, or anything with TLS, gets another period. A
+   * starting node with little CPU time runs dozens of handshakes at once, and abandoning them would
+   * only add to its work.
    */
   private void scheduleHandshakeDeadline(int period) {
     long receivedAtBefore = lastReceivedAtNanos;
@@ -184,7 +185,9 @@ public final class FramedConnection implements SelectorLoop.Selectable {
             .schedule(
                 ConnectionLimits.HANDSHAKE_TIMEOUT_NANOS,
                 () -> {
-                  boolean isProgressing = handshakeFrames != framesBefore || (tls != null && lastReceivedAtNanos != receivedAtBefore);
+                  boolean isProgressing =
+                      handshakeFrames != framesBefore
+                          || (tls != null && lastReceivedAtNanos != receivedAtBefore);
                   if (isProgressing
                       && period < ConnectionLimits.MAX_HANDSHAKE_PERIODS
                       && !closed.isDone()) {
