@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import akka.Done;
+import akka.actor.testkit.typed.javadsl.LoggingTestKit;
 import akka.actor.typed.Behavior;
 import akka.actor.typed.Props;
 import akka.actor.typed.javadsl.Behaviors;
@@ -235,6 +236,26 @@ class ConsumerPositionsTest {
     assertThat(committed()).isEqualTo(3);
     assertThat(received).containsExactly(1);
     await(deadLetterReader.stop());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void a_consumer_that_is_stopped_while_it_writes_a_dead_letter_commits_past_the_bad_record(
+      Commits commits) {
+    String deadLetters = name + "-dead";
+    KIT.createTopic(name, 1);
+    write("1", "bad");
+    var stream = stream(commits, numbers().withDeadLetterTopic(deadLetters));
+    var running =
+        LoggingTestKit.warn("Sending a record to dead-letter topic " + deadLetters)
+            .expect(KIT.system(), () -> run(stream));
+
+    await(running.control().stop());
+    // The dead letter has been waiting for its topic.
+    KIT.createTopic(deadLetters, 1);
+    await(running.drainAndShutdown());
+
+    assertThat(committed()).isEqualTo(2);
   }
 
   @Test

@@ -15,6 +15,9 @@ import java.util.function.Predicate;
  * Holds the offsets that a consumer still has to commit to its group coordinator, and the callers
  * that wait for those commits. One commit request is in flight at a time, and offsets that arrive
  * meanwhile are combined into the next request.
+ *
+ * <p>Invariant: a request never has a lower offset than an earlier one, except after {@link
+ * #forget}, because the coordinator stores whichever offset it gets last.
  */
 final class PendingCommits {
   /** The deadline of each caller that waits for the next commit request, by the caller's token. */
@@ -41,6 +44,7 @@ final class PendingCommits {
   /** Forgets a partition's committed offset, so that a lower offset can be committed. */
   void forget(PartitionId partition) {
     committedOffsets.remove(partition);
+    inFlightOffsets.remove(partition);
     transactionOffsets.remove(partition);
   }
 
@@ -76,7 +80,12 @@ final class PendingCommits {
     boolean added = false;
     for (CommittedOffset offset : offsets) {
       if (!isCommitted(offset)) {
-        queuedOffsets.merge(offset.partition(), offset, CommittedOffset::laterOf);
+        // The consumer's own commit past a skipped record can overtake a Committer's open batch.
+        CommittedOffset inFlight = inFlightOffsets.getOrDefault(offset.partition(), offset);
+        queuedOffsets.merge(
+            offset.partition(),
+            CommittedOffset.laterOf(offset, inFlight),
+            CommittedOffset::laterOf);
         added = true;
       }
     }

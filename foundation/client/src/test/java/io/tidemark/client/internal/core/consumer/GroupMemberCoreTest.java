@@ -269,6 +269,38 @@ class GroupMemberCoreTest {
   }
 
   @Test
+  void a_lower_offset_does_not_overwrite_the_higher_one_of_the_commit_in_flight() {
+    joinWith(P0);
+    commit(1, P0, 9);
+    commit(2, P0, 8);
+
+    respondToCommit(new Done(ErrorCode.NONE));
+    respondToCommit(new Done(ErrorCode.NONE));
+
+    assertEquals(List.of(new CommittedOffset(P0, 9, 2)), lastCommittedOffsets());
+    assertTrue(effects.containsAll(List.of(new Committed(1), new Committed(2))));
+  }
+
+  @Test
+  void a_rewind_replaces_the_higher_offset_of_the_commit_in_flight() {
+    joinWith(P0);
+    commit(1, P0, 9);
+    member.forgetCommitted(P0);
+    commit(2, P0, 3);
+
+    respondToCommit(new Done(ErrorCode.NONE));
+    assertEquals(List.of(new CommittedOffset(P0, 3, 2)), lastCommittedOffsets());
+    respondToCommit(new Done(ErrorCode.NONE));
+    commit(3, P0, 4);
+
+    assertEquals(List.of(new CommittedOffset(P0, 4, 2)), lastCommittedOffsets());
+  }
+
+  private List<CommittedOffset> lastCommittedOffsets() {
+    return ((CommitOffsets) lastSent(CommitOffsets.class).request()).offsets();
+  }
+
+  @Test
   void a_commit_goes_to_the_new_coordinator_when_the_old_one_does_not_respond() {
     joinWith(P0);
     commit(1, P0, 8);
