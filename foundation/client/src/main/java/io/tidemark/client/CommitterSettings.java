@@ -65,6 +65,10 @@ public final class CommitterSettings {
   /**
    * Treats missing offsets as processed. Use this for a stream that preserves order but drops
    * messages, for example with {@code filter} or a resuming supervision strategy.
+   *
+   * <p>A dropped message is committed only together with a later one. If retention deletes it
+   * before that, the group's next start fails at a lost position. Where few messages pass the
+   * filter, pass the offsets of the others to the committer too, instead of using this method.
    */
   public CommitterSettings withGapsAllowed() {
     return new CommitterSettings(config, true);

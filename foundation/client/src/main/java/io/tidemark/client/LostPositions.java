@@ -27,6 +27,10 @@ final class LostPositions {
           "that offset has a leader epoch that the partition has never reached, so it probably comes from another cluster";
     } else if (failure.offset() < logStart) {
       reason = "retention or an operator has deleted the unread records before offset " + logStart;
+      if (!groupId.isEmpty()) {
+        reason +=
+            " (a record that the stream has dropped without committing its offset counts as unread)";
+      }
     } else {
       reason = "the log ends before that offset";
     }
