@@ -175,12 +175,6 @@ class DispatchTest {
               "they change no members; GroupCoordinator loads them",
               "CoordinatorStarted GroupIdle GroupOwned OffsetsCommitted OffsetsDeleted OffsetsPending"),
           new Exemption(
-              "GroupRegistry GroupRequest",
-              "refused: GroupCoordinator handles the others",
-              "ClassicHeartbeat CommitInTransaction DeleteGroup DeleteOffsets DescribeGroup"
-                  + " JoinGroup WithPrincipal SyncGroup WriteMarker ConsumerHeartbeat PatternMatched"
-                  + " DescribeProducers RemoveMember ReserveMemberId"),
-          new Exemption(
               "QuorumLeader ReplicaRequest",
               "refused with INVALID_REQUEST",
               "BackupRequest CompactRequest"

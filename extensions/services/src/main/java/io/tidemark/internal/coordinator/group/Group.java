@@ -292,6 +292,12 @@ final class Group {
     idleSinceMs = -1;
   }
 
+  /** Stores committed offsets, which also shows that the group is in use. */
+  void putOffsets(List<CommittedOffset> committed) {
+    committed.forEach(offset -> offsets.put(offset.partition(), offset));
+    markActive();
+  }
+
   /**
    * Returns the state of Kafka's classic protocol, or null unless the group's current or most
    * recent members use it.

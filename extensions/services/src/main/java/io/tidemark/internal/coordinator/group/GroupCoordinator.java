@@ -36,7 +36,9 @@ public final class GroupCoordinator
 
   private final int epoch;
   private final GroupRegistry groups;
+  private final OffsetCommitHandler offsets;
   private final TransactionalOffsetCommits transactions;
+  private final NativeProtocolHandler nativeMembers;
   private final ClassicProtocolHandler classic;
   private final ConsumerProtocolHandler consumers;
   private final GroupAdministration administration;
@@ -49,6 +51,8 @@ public final class GroupCoordinator
       PartitionId partition, int epoch, GroupSettings settings, CoordinatorLog<GroupRecord> log) {
     this.epoch = epoch;
     this.groups = new GroupRegistry(epoch, settings, log);
+    this.offsets = new OffsetCommitHandler(epoch, groups, settings, log);
+    this.nativeMembers = new NativeProtocolHandler(groups);
     this.classic = new ClassicProtocolHandler(groups, settings);
     this.principalLimits = new GroupPrincipalLimits(epoch, settings.maxGroups(), groups, log);
     this.consumers = new ConsumerProtocolHandler(groups);
@@ -77,7 +81,7 @@ public final class GroupCoordinator
     memberReader.read(record).ifPresent(this::restore);
     switch (record) {
       case GroupRecord.OffsetsDeleted deleted -> administration.apply(deleted);
-      case GroupRecord.OffsetsCommitted offsets -> groups.load(offsets);
+      case GroupRecord.OffsetsCommitted committed -> groups.load(committed);
       case GroupRecord.OffsetsPending pending -> transactions.load(pending);
       case GroupRecord.GroupIdle idle -> groups.load(idle);
       case GroupRecord.GroupExpired expired -> {
@@ -150,12 +154,13 @@ public final class GroupCoordinator
       case GroupRequest.WriteMarker marker ->
           respond.accept(transactions.handleMarker(marker.request()));
       case GroupRequest.DescribeProducers _ -> respond.accept(transactions.describeProducers());
-      case GroupRequest.Heartbeat _,
-          GroupRequest.Leave _,
-          GroupRequest.CommitOffsets _,
-          GroupRequest.FetchOffsets _,
-          GroupRequest.ListGroups _ ->
-          respond.accept(groups.handleRequest(request, nowNanos));
+      case GroupRequest.Heartbeat heartbeat ->
+          respond.accept(nativeMembers.handleHeartbeat(heartbeat, nowNanos));
+      case GroupRequest.Leave leave -> respond.accept(nativeMembers.handleLeave(leave));
+      case GroupRequest.CommitOffsets commit ->
+          respond.accept(offsets.handleCommit(commit, nowNanos));
+      case GroupRequest.FetchOffsets fetch -> respond.accept(offsets.handleFetch(fetch));
+      case GroupRequest.ListGroups list -> respond.accept(groups.list(list));
     }
   }
 

@@ -11,19 +11,10 @@ import io.tidemark.internal.coordinator.group.record.GroupRecord.GroupIdle;
 import io.tidemark.internal.coordinator.group.record.GroupRecord.OffsetsCommitted;
 import io.tidemark.internal.coordinator.group.record.MemberRecordWriter;
 import io.tidemark.internal.memory.CapacityLimit;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.GroupRequest;
-import io.tidemark.internal.protocol.group.GroupRequest.CommitOffsets;
-import io.tidemark.internal.protocol.group.GroupRequest.FetchOffsets;
-import io.tidemark.internal.protocol.group.GroupRequest.Heartbeat;
-import io.tidemark.internal.protocol.group.GroupRequest.Leave;
-import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.protocol.group.GroupResponse;
-import io.tidemark.internal.protocol.group.GroupResponse.Assigned;
-import io.tidemark.internal.protocol.group.GroupResponse.Done;
 import io.tidemark.internal.protocol.group.GroupResponse.Failed;
-import io.tidemark.internal.protocol.group.GroupResponse.OffsetsFetched;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -33,17 +24,13 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
-import java.util.TreeSet;
-import java.util.UUID;
 import java.util.function.ToLongFunction;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Holds all consumer groups of one group coordinator, enforces their size limits, and removes
- * unused groups and members whose heartbeats have stopped. It also handles offset commits and the
- * heartbeats of Tidemark's own consumers. The handlers for Kafka's group protocols work on the same
- * groups through this class.
+ * unused groups and members whose heartbeats have stopped. The handlers for the three group
+ * protocols and for offset commits work on the same groups through this class.
  *
  * <p>Each change takes effect in memory at once and is queued for the coordinator's log. The
  * enclosing {@code Coordinator} delays responses until the change is committed.
@@ -95,7 +82,7 @@ final class GroupRegistry {
 
   void load(OffsetsCommitted record) {
     Group group = groups.computeIfAbsent(record.groupId(), Group::new);
-    putOffsets(group, record.offsets());
+    group.putOffsets(record.offsets());
   }
 
   void load(GroupIdle record) {
@@ -110,11 +97,6 @@ final class GroupRegistry {
 
   void load(GroupExpired record) {
     groups.remove(record.groupId());
-  }
-
-  private static void putOffsets(Group group, List<CommittedOffset> offsets) {
-    offsets.forEach(offset -> group.offsets.put(offset.partition(), offset));
-    group.markActive();
   }
 
   /**
@@ -244,119 +226,17 @@ final class GroupRegistry {
     return groups.keySet();
   }
 
-  /**
-   * Handles a request to list groups or to commit or fetch offsets, or a native consumer's
-   * heartbeat or departure.
-   */
-  GroupResponse handleRequest(GroupRequest request, long nowNanos) {
-    String id = request.groupId();
-    if (request instanceof GroupRequest.ListGroups list) {
-      return GroupListing.firstPage(
-          groups.tailMap(list.after(), list.after().isEmpty()).values(), topics);
-    }
-    Group group = getOrNew(id);
-    if (request instanceof Heartbeat heartbeat) {
-      return handleHeartbeat(group, heartbeat, nowNanos);
-    }
-    if (request instanceof CommitOffsets commit) {
-      return handleCommit(group, commit, nowNanos);
-    }
-    if (request instanceof Leave leave) {
-      return handleLeave(group, leave);
-    }
-    if (request instanceof FetchOffsets fetch) {
-      List<CommittedOffset> offsets = new ArrayList<>();
-      groups.getOrDefault(fetch.groupId(), group).offsets.values().forEach(offsets::add);
-      return new OffsetsFetched(
-          ErrorCode.NONE, offsets, List.copyOf(group.pendingOffsets.partitions()));
-    }
-    throw new IllegalArgumentException("unknown request " + request);
+  GroupResponse list(GroupRequest.ListGroups request) {
+    return GroupListing.firstPage(
+        groups.tailMap(request.after(), request.after().isEmpty()).values(), topics);
   }
 
-  /**
-   * Handles a native consumer's heartbeat: adds the member if it is joining, renews its session,
-   * applies a new subscription or frees revoked partitions, and returns its assignment.
-   */
-  private GroupResponse handleHeartbeat(Group group, Heartbeat heartbeat, long nowNanos) {
-    String problem = GroupRequestRules.validationErrorOf(heartbeat);
-    if (problem != null) {
-      return new Failed(ErrorCode.INVALID_REQUEST, problem);
-    }
-    Group.Member member = group.members.get(heartbeat.memberId());
-    if (member == null ? heartbeat.generation() != Heartbeat.JOIN : !member.isNative()) {
-      return OffsetCommitFencing.unknownMemberError(group.id, heartbeat.memberId());
-    }
-    if (member == null) {
-      Failed rejection =
-          admitMember(
-              group, heartbeat.memberId(), subscriptionBytes(heartbeat), heartbeat.topics());
-      if (rejection != null) {
-        return rejection;
-      }
-      member =
-          group.add(
-              heartbeat.memberId(),
-              lastAssignmentVersion,
-              subscribedTopics(heartbeat),
-              heartbeat.sessionTimeoutMs());
-      startGeneration(group);
-    }
-    boolean joins = heartbeat.generation() == Heartbeat.JOIN;
-    if (!joins && heartbeat.version() <= member.joinVersion) {
-      // The heartbeat comes from an earlier membership with the same member ID.
-      return OffsetCommitFencing.unknownMemberError(group.id, member.id);
-    }
-    member.recordHeartbeat(nowNanos);
-    if (!joins && heartbeat.generation() != group.generation()) {
-      return heartbeatResponse(ErrorCode.ILLEGAL_GENERATION, group, member, heartbeat);
-    }
-    if (!member.topics().equals(subscribedTopics(heartbeat))) {
-      Failed rejection =
-          admitSubscription(
-              group, member.estimatedBytes(), subscriptionBytes(heartbeat), heartbeat.topics());
-      if (rejection != null) {
-        return rejection;
-      }
-      member.subscribe(subscribedTopics(heartbeat));
-      startGeneration(group);
-    } else if (heartbeat.version() == member.assignmentVersion()
-        && group.releasePartitions(member, heartbeat.held())) {
-      reconcile(group);
-      queueWrite(group);
-    }
-    return heartbeatResponse(ErrorCode.NONE, group, member, heartbeat);
+  long baseVersion() {
+    return baseVersion;
   }
 
-  private static List<String> subscribedTopics(Heartbeat heartbeat) {
-    return List.copyOf(new TreeSet<>(heartbeat.topics()));
-  }
-
-  /**
-   * Creates the response to a native consumer's heartbeat, which omits the assignment if the
-   * consumer already has its version.
-   */
-  private static GroupResponse heartbeatResponse(
-      ErrorCode error, Group group, Group.Member member, Heartbeat heartbeat) {
-    long knownVersion = heartbeat.version();
-    // Withhold the assignment while a transaction may still change its start offsets. After a
-    // failover, the log may contain a partition's new owner but not yet the transaction's outcome.
-    if (knownVersion != member.assignmentVersion()
-        && group.hasPendingStartOffset(member, heartbeat.held())) {
-      return new Failed(
-          ErrorCode.COORDINATOR_LOAD_IN_PROGRESS,
-          "an open transaction may still change where member '%s' starts; try again"
-              .formatted(member.id));
-    }
-    return new Assigned(
-        error,
-        group.generation(),
-        member.assignmentVersion(),
-        knownVersion == member.assignmentVersion() ? null : group.assignment(member),
-        member.isReconciled());
-  }
-
-  private static int subscriptionBytes(Heartbeat heartbeat) {
-    return GroupRecord.Member.sizeOf(heartbeat.memberId(), heartbeat.topics());
+  long lastAssignmentVersion() {
+    return lastAssignmentVersion;
   }
 
   /**
@@ -444,56 +324,6 @@ final class GroupRegistry {
     return new Failed(ErrorCode.GROUP_MAX_SIZE_REACHED, reason + "; the maximum is reached");
   }
 
-  /**
-   * Commits offsets outside a transaction. For a native or classic member, the commit also counts
-   * as a heartbeat.
-   */
-  private GroupResponse handleCommit(Group group, CommitOffsets commit, long nowNanos) {
-    String problem = GroupRequestRules.validationErrorOf(commit);
-    if (problem != null) {
-      return new Failed(ErrorCode.INVALID_REQUEST, problem);
-    }
-    if (commit.offsets().isEmpty() && commit.memberId().isEmpty() && !group.exists()) {
-      // A consumer with assigned partitions reports that it runs, but has no offsets to keep.
-      return new Done(ErrorCode.NONE);
-    }
-    Group.Member member = group.members.get(commit.memberId());
-    if (member != null && member.isNative()) {
-      member.recordHeartbeat(nowNanos);
-    } else if (group.classic() != null) {
-      group.classic().handleHeartbeat(commit.memberId(), commit.generation(), nowNanos);
-    }
-    Failed rejection = admitCommit(group, commit, /* inTransaction= */ false);
-    if (rejection != null) {
-      return rejection;
-    }
-    // A delayed or repeated commit must not overwrite the offsets of a later one.
-    if (member != null
-        && member.isNative()
-        && !member.tryAdvanceCommitSequence(commit.sequence())) {
-      return new Done(ErrorCode.NONE);
-    }
-
-    if (commit.setsInitialOffsets() && hasOffsetsInTopicsOf(group, commit.offsets())) {
-      return new Done(ErrorCode.NONE);
-    }
-    putOffsets(group, commit.offsets());
-    log.append(() -> offsetsRecord(group, commit.offsets()));
-    if (!group.pendingOffsets.isEmpty() && !commit.setsInitialOffsets()) {
-      group.pendingOffsets.dropSuperseded(commit.offsets());
-      handlePendingOffsetsChanged(group, List.of());
-    }
-    return new Done(ErrorCode.NONE);
-  }
-
-  /** Returns whether the group already has a committed offset in any topic of the given offsets. */
-  private static boolean hasOffsetsInTopicsOf(Group group, List<CommittedOffset> offsets) {
-    Set<UUID> ids =
-        offsets.stream().map(it -> it.partition().topicId()).collect(Collectors.toSet());
-    return group.offsets.values().stream()
-        .anyMatch(it -> it.offset() >= 0 && ids.contains(it.partition().topicId()));
-  }
-
   /** Returns the group with this ID, or null if it is not registered. */
   @Nullable Group get(String id) {
     return groups.get(id);
@@ -506,61 +336,6 @@ final class GroupRegistry {
       throw new IllegalStateException("group '%s' is not registered".formatted(id));
     }
     return group;
-  }
-
-  /**
-   * Checks whether the offsets may be added to a transaction, and registers the group if necessary.
-   * Returns a rejection, or null on success.
-   */
-  @Nullable Failed admitInTransaction(CommitOffsets commit) {
-    String problem = GroupRequestRules.validationErrorOf(commit);
-    if (problem != null) {
-      return new Failed(ErrorCode.INVALID_REQUEST, problem);
-    }
-    return admitCommit(getOrNew(commit.groupId()), commit, /* inTransaction= */ true);
-  }
-
-  /**
-   * Checks an offset commit against the sender's membership and the size limits, reserves the heap,
-   * and registers the group if necessary. Returns a rejection, or null on success.
-   */
-  private @Nullable Failed admitCommit(Group group, CommitOffsets commit, boolean inTransaction) {
-    Failed rejection = OffsetCommitFencing.validate(group, commit, inTransaction, baseVersion);
-    if (rejection == null && !makeRoom(group, commit.offsets())) {
-      return new Failed(
-          ErrorCode.INVALID_COMMIT_OFFSET_SIZE,
-          "the offsets of group '%s' would take more than %s bytes; use less metadata, or delete old offsets"
-              .formatted(group.id, settings.maxOffsetBytes()));
-    }
-    if (rejection == null) {
-      rejection =
-          reserveHeap(
-              group.id,
-              (long) group.offsetBytesWith(commit.offsets()) - group.offsetBytesWith(List.of()));
-    }
-    if (rejection != null) {
-      return rejection;
-    }
-    return register(group);
-  }
-
-  /**
-   * Returns whether the offsets fit within the group's limit, after dropping the offsets of deleted
-   * topics if necessary.
-   */
-  private boolean makeRoom(Group group, List<CommittedOffset> offsets) {
-    if (group.offsetBytesWith(offsets) <= settings.maxOffsetBytes()) {
-      return true;
-    }
-    Set<UUID> existing =
-        topics.values().stream().map(TopicIdAndPartitionCount::id).collect(Collectors.toSet());
-    List<PartitionId> removed =
-        group.offsets.keySet().stream().filter(it -> !existing.contains(it.topicId())).toList();
-    if (!removed.isEmpty()) {
-      removed.forEach(group.offsets::remove);
-      log.append(() -> new GroupRecord.OffsetsDeleted(epoch, group.id, removed));
-    }
-    return group.offsetBytesWith(offsets) <= settings.maxOffsetBytes();
   }
 
   /**
@@ -607,34 +382,9 @@ final class GroupRegistry {
    * @param committed offsets whose transaction has just committed
    */
   void handlePendingOffsetsChanged(Group group, List<CommittedOffset> committed) {
-    putOffsets(group, committed);
+    group.putOffsets(committed);
     log.append(() -> group.nextPendingOffsetsRecord(epoch));
     reconcile(group);
-  }
-
-  /**
-   * Creates the record from the group's current offsets rather than the request's. A rewrite of the
-   * group's state may precede this record in the log, and must not be overwritten with older
-   * offsets.
-   */
-  private OffsetsCommitted offsetsRecord(Group group, List<CommittedOffset> offsets) {
-    return new OffsetsCommitted(
-        epoch,
-        group.id,
-        offsets.stream()
-            .map(CommittedOffset::partition)
-            .distinct()
-            .map(group.offsets::get)
-            .filter(Objects::nonNull)
-            .toList());
-  }
-
-  private GroupResponse handleLeave(Group group, Leave leave) {
-    Group.Member member = group.members.get(leave.memberId());
-    if (member != null && member.isNative()) {
-      removeMembers(group, List.of(member));
-    }
-    return new Done(ErrorCode.NONE);
   }
 
   void removeMembers(Group group, List<Group.Member> removed) {

@@ -51,6 +51,7 @@ final class TransactionalOffsetCommits {
   private final int epoch;
   private final PartitionId partition;
   private final GroupRegistry groups;
+  private final OffsetCommitHandler offsetCommits;
   private final GroupSettings settings;
   private final CoordinatorLog<GroupRecord> log;
   private final Set<String> pendingGroupIds = new TreeSet<>();
@@ -83,6 +84,7 @@ final class TransactionalOffsetCommits {
     this.epoch = epoch;
     this.partition = partition;
     this.groups = groups;
+    this.offsetCommits = new OffsetCommitHandler(epoch, groups, settings, log);
     this.log = log;
   }
 
@@ -128,7 +130,7 @@ final class TransactionalOffsetCommits {
       return request.errorResponse(
           ErrorCode.COORDINATOR_LOAD_IN_PROGRESS, ProducerConnections.RETRY_MESSAGE);
     }
-    GroupResponse rejection = groups.admitInTransaction(request.commit());
+    GroupResponse rejection = offsetCommits.admitInTransaction(request.commit());
     if (rejection != null) {
       return rejection;
     }
