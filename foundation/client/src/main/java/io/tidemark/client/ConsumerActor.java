@@ -15,7 +15,6 @@ import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import akka.stream.AbruptStageTerminationException;
 import akka.stream.BoundedSourceQueue;
-import akka.stream.QueueOfferResult;
 import io.tidemark.client.internal.ClientShutdown;
 import io.tidemark.client.internal.TopicDiscovery;
 import io.tidemark.client.internal.consumer.ActiveCommitterCount;
@@ -40,7 +39,6 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -189,11 +187,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private final ActorRef<TopicDescribed> metadataAdapter;
   private final ActorRef<GroupAnswered> responseAdapter;
 
-  /** The last feed of each partition that the group assigned. */
-  private final Map<PartitionId, PartitionFeed> assignedFeeds = new HashMap<>();
-
-  /** Feeds of the partitions that the subscription itself selects. */
-  private final List<PartitionFeed> manuallyAssigned = new ArrayList<>();
+  private final ConsumerFeeds feeds;
 
   /**
    * The futures of the unfinished commits, by the token with which the core reports their results.
@@ -202,7 +196,6 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private final long originNanos = System.nanoTime();
   private Map<Integer, String> brokerAddresses = Map.of();
-  private @Nullable ConsumerHandle handle;
   private long nextToken;
   private long nextSkipCommitAt;
 
@@ -255,12 +248,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         setup.commitMode() == CommitMode.BY_TRANSACTIONS
             ? GroupMemberCore.transactional(memberSettings)
             : new GroupMemberCore(memberSettings);
-    if (setup.subscription() instanceof Subscription.Assignment assignment) {
-      assignment
-          .partitions()
-          .forEach((partition, start) -> manuallyAssigned.add(createFeed(partition, null, start)));
-      manuallyAssigned.forEach(this::offerToStream);
-    }
+    this.feeds = new ConsumerFeeds(setup, initialOffsets, this::createHandle);
     this.isGroupUsed = setup.commitMode() != CommitMode.NONE || !topics.isEmpty();
     if (isGroupUsed) {
       timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
@@ -296,31 +284,20 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private Behavior<Command> onCommit(Commit commit) {
-    Map<PartitionId, CommittedOffset> processedOffsets = new HashMap<>();
-    commit.offsets().forEach(it -> processedOffsets.put(it.partition(), it));
-    for (PartitionFeed feed : feeds()) {
-      CommittedOffset next = processedOffsets.get(feed.partitionId());
-      if (next != null) {
-        feed.markProcessed(next);
-      }
-    }
+    feeds.markProcessed(commit.offsets());
     long token = nextToken++;
     pendingCommits.put(token, commit.result());
     return execute(member.commit(token, commit.offsets(), now()));
-  }
-
-  private Collection<PartitionFeed> feeds() {
-    return manuallyAssigned.isEmpty() ? assignedFeeds.values() : manuallyAssigned;
   }
 
   /**
    * Commits the positions after the records that these feeds have skipped, as far as all earlier
    * records are processed. Returns the positions.
    */
-  private List<CommittedOffset> commitSkippedRecords(Collection<PartitionFeed> feeds) {
+  private List<CommittedOffset> commitSkippedRecords(Collection<PartitionFeed> candidates) {
     CompletableFuture<Done> result = new CompletableFuture<>();
     List<CommittedOffset> positions = new ArrayList<>();
-    for (PartitionFeed feed : feeds) {
+    for (PartitionFeed feed : candidates) {
       CommittedOffset position = feed.pollSkippedPosition(result);
       if (position != null) {
         positions.add(position);
@@ -353,7 +330,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private Behavior<Command> onTransactionEnded(TransactionEnded ended) {
     if (ended.failure() != null) {
-      failStream(ended.failure());
+      feeds.failStream(ended.failure());
       return this;
     }
     return execute(member.handleTransactionCommitted(ended.offsets(), now()));
@@ -376,17 +353,17 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         .pollTimedOutTopic(now())
         .ifPresent(
             topic ->
-                failStream(
+                feeds.failStream(
                     new TopicException(
                         ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
                         topic,
                         TopicDiscovery.NO_SUCH_TOPIC)));
     if (now() >= nextSkipCommitAt) {
       nextSkipCommitAt = now() + SKIP_COMMIT_INTERVAL.toNanos();
-      commitSkippedRecords(feeds());
+      commitSkippedRecords(feeds.all());
     } else {
       // The handover of a stopped partition waits for this commit.
-      commitSkippedRecords(feeds().stream().filter(PartitionFeed::isStopped).toList());
+      commitSkippedRecords(feeds.all().stream().filter(PartitionFeed::isStopped).toList());
     }
     stopDrainingIfCancelled();
     Behavior<Command> next = execute(member.handleTimePassed(now()));
@@ -412,7 +389,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private Behavior<Command> onMetadataReceived(MetadataReceived described) {
     TopicDescribed topic = described.topic();
     if (topic.error() != ErrorCode.NONE) {
-      failStream(
+      feeds.failStream(
           TopicName.GROUPS.equals(topic.topic())
               ? new GroupException(topic.error(), groupId, topic.explainError())
               : new TopicException(topic.error(), topic.topic(), topic.explainError()));
@@ -434,7 +411,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private Behavior<Command> onFeedEnded(FeedEnded ended) {
-    if (assignedFeeds.get(ended.partition()) != ended.feed()) {
+    if (feeds.feedOf(ended.partition()) != ended.feed()) {
       // The partition was assigned again meanwhile, and its new feed must not be reported as
       // stopped.
       return this;
@@ -447,8 +424,8 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private Behavior<Command> onStop(Stop stop) {
     stopping = true;
-    completeStream();
-    stopFeeds();
+    feeds.completeStream();
+    feeds.stopAll();
     stop.done().complete(Done.getInstance());
     return this;
   }
@@ -522,13 +499,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     if (!isGroupUsed) {
       return Behaviors.stopped();
     }
-    for (PartitionFeed feed : manuallyAssigned) {
-      PartitionId id = feed.partitionId();
-      if (id != null) {
-        assignedFeeds.put(id, feed);
-        member.assignManually(id);
-      }
-    }
+    feeds.registerManuallyAssigned().forEach(member::assignManually);
     return execute(member.leave(now()));
   }
 
@@ -567,7 +538,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
           removePendingCommit(failed.token())
               .completeExceptionally(groupFailure(failed.error(), failed.reason()));
       case GroupMemberEffect.Rejected rejected ->
-          failStream(groupFailure(rejected.error(), rejected.reason()));
+          feeds.failStream(groupFailure(rejected.error(), rejected.reason()));
       case GroupMemberEffect.Left _ -> hasLeftGroup = true;
     }
   }
@@ -601,7 +572,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private Behavior<Command> onListenerCompleted(ListenerCompleted completed) {
     if (completed.failure() != null) {
-      failStream(
+      feeds.failStream(
           new GroupException(
                   ErrorCode.HANDLER_FAILED,
                   groupId,
@@ -613,61 +584,23 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private void startPartition(AssignedPartition assigned) {
-    TopicPartition partition =
-        new TopicPartition(assigned.topic(), assigned.partition().partition());
-    PartitionFeed feed =
-        createFeed(partition, assigned.partition().topicId(), startPositionOf(assigned));
-    assignedFeeds.put(assigned.partition(), feed);
+    PartitionFeed feed = feeds.add(assigned);
     // Offer the feed only after the listener has returned, so that no record precedes the event.
-    notifyListener(new ConsumerEvent.Assigned(partition), () -> offerToStream(feed));
+    notifyListener(
+        new ConsumerEvent.Assigned(feed.partition()),
+        () -> {
+          if (!stopping) {
+            feeds.offerToStream(feed);
+          }
+        });
   }
 
-  private StartPosition startPositionOf(AssignedPartition assigned) {
-    if (assigned.offset() >= 0) {
-      return new StartPosition.At(assigned.offset(), assigned.leaderEpoch());
-    }
-    // A member that commits offsets agrees with the other members on the start of a new topic.
-    boolean startsNewTopicAlone =
-        setup.commitMode() == CommitMode.NONE
-            && initialOffsets.isNew(assigned.topic(), assigned.partition().topicId());
-    return startsNewTopicAlone ? new StartPosition.Earliest() : new StartPosition.Uncommitted();
-  }
-
-  private PartitionFeed createFeed(
-      TopicPartition partition, @Nullable UUID topicId, StartPosition start) {
-    if (handle == null) {
-      handle =
-          new ConsumerHandle(
-              new Mailbox(getContext().getSelf(), committers),
-              setup.terminated(),
-              setup.settings(),
-              new ConsumerHandle.Membership(member.membership(), new AtomicBoolean()));
-    }
-    boolean isManuallyAssigned = setup.subscription() instanceof Subscription.Assignment;
-    return new PartitionFeed(
-        partition,
-        topicId,
-        start,
-        new PartitionFeed.ConsumerContext(
-            setup.settings(),
-            handle,
-            initialOffsets,
-            isManuallyAssigned,
-            setup.commitMode() != CommitMode.NONE));
-  }
-
-  /**
-   * Passes a partition's feed to the stream, unless the consumer is stopping. Fails the stream if
-   * it does not accept the feed.
-   */
-  private void offerToStream(PartitionFeed feed) {
-    if (!stopping && setup.feeds().offer(feed) != QueueOfferResult.enqueued()) {
-      failStream(
-          new GroupException(
-              ErrorCode.GROUP_MAX_SIZE_REACHED,
-              groupId,
-              "the stream does not accept the partitions that are assigned to it; run every partition source"));
-    }
+  private ConsumerHandle createHandle() {
+    return new ConsumerHandle(
+        new Mailbox(getContext().getSelf(), committers),
+        setup.terminated(),
+        setup.settings(),
+        new ConsumerHandle.Membership(member.membership(), new AtomicBoolean()));
   }
 
   /**
@@ -675,8 +608,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
    * learns of the stop when the listener returns, or at the latest after the drain timeout.
    */
   private void stopPartition(PartitionId partition, Function<TopicPartition, ConsumerEvent> event) {
-    PartitionFeed feed =
-        requireNonNull(assignedFeeds.get(partition), "every assigned partition has a feed");
+    PartitionFeed feed = feeds.feedOf(partition);
     feed.stop();
     ActorRef<Command> self = getContext().getSelf();
     CompletableFuture<Done> listenerDone = new CompletableFuture<>();
@@ -690,39 +622,16 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         .thenRun(() -> self.tell(new FeedEnded(partition, feed)));
   }
 
-  private void completeStream() {
-    try {
-      setup.feeds().complete();
-    } catch (IllegalStateException e) {
-      EscapingLogger.of(getContext().getLog()).debug("The consumer's stream has already ended");
-    }
-  }
-
-  private void failStream(Throwable failure) {
-    try {
-      setup.feeds().fail(failure);
-    } catch (IllegalStateException e) {
-      // StreamEnded follows, and makes the consumer leave its group.
-      EscapingLogger.of(getContext().getLog())
-          .debug("The consumer's stream ended before this failure", failure);
-    }
-  }
-
-  private void stopFeeds() {
-    assignedFeeds.values().forEach(PartitionFeed::stop);
-    manuallyAssigned.forEach(PartitionFeed::stop);
-  }
-
   /**
    * Ends the stream and fails the pending commits. If the actor has stopped unexpectedly, the
    * stream fails, so that it does not look complete.
    */
   private Behavior<Command> onPostStop(PostStop signal) {
-    stopFeeds();
+    feeds.stopAll();
     if (stopping) {
-      completeStream();
+      feeds.completeStream();
     } else {
-      failStream(
+      feeds.failStream(
           new GroupException(
               ErrorCode.UNKNOWN_SERVER_ERROR,
               groupId,
