@@ -3,8 +3,8 @@ package io.tidemark.client;
 import io.tidemark.common.ErrorCode;
 
 /**
- * The producer's buffer, or the share of it that the record's topic or partition may use, is full
- * of unacknowledged records, so this record was not sent. Send more slowly, or use {@link
+ * The producer's buffer, or the share of it that the record's partition, topic or leader may use,
+ * is full of unacknowledged records, so this record was not sent. Send more slowly, or use {@link
  * Producer#flow}, which waits for space.
  *
  * <p>The error code is {@link ErrorCode#OVERLOADED}.

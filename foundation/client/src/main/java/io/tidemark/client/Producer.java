@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>With {@code acks = all}, an acknowledged record is written exactly once, despite retries and
  * leader changes. Records that one thread sends to a partition are written in that order.
- * Unacknowledged records occupy at most {@code buffer-memory} in total, and no topic or partition
- * can fill it and stop the others.
+ * Unacknowledged records occupy at most {@code buffer-memory} in total, and no partition, topic or
+ * leader can fill it and stop the others.
  *
  * <p>A record fails with {@link ProducerException} if it is rejected or is not acknowledged within
  * the delivery timeout, and with {@link SerializationException} if its key or value cannot be
@@ -144,7 +144,7 @@ public final class Producer<K, V> {
 
   /**
    * Sends a record, and completes when it is acknowledged according to the acks setting. Fails
-   * immediately with {@link BufferExhaustedException} when the buffer is full. The caller may then
+   * with {@link BufferExhaustedException} instead of waiting when the buffer is full. The caller may then
    * send more slowly and try this record again.
    */
   public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {

@@ -157,7 +157,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     this.produceResponseAdapter =
         context.messageAdapter(ReplicaMessage.Reply.class, ProduceResponseReceived::new);
     timers.startSingleTimer(new RefreshMetadata(), core.metadataMaxAge());
-    // If missing topics have filled their part of the buffer, no record arrives before this lookup.
+    // If missing topics have filled their shares of the buffer, a stream waits for this lookup.
     nodes.describe(topic, metadataAdapter);
   }
 
@@ -265,7 +265,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       metadataOffset = metadata.metadataOffset();
     }
     brokerAddresses = metadata.brokers();
-    results.accounts().updatePartitions(metadata.partitions());
+    results.destinations().updatePartitions(metadata.partitions());
+    memory.retryWaiters();
     core.offerFirstProducerId(firstProducerId.get());
     topicDiscovery.handleMetadata(topic, metadata.topicId() != null, now());
 
@@ -361,15 +362,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
               i -> new Results.Written(topic, success.partition(), success.offset(i)),
               null);
       case ProducerEffect.Failed failure ->
-          reportResults(
-              failure.records(),
-              i -> null,
-              new ProducerException(
-                  failure.error(),
-                  topic,
-                  failure.partition(),
-                  failure.mayBeWritten(),
-                  nodes.explain(failure.error(), failure.reason())));
+          reportResults(failure.records(), i -> null, exceptionOf(failure));
       case ProducerEffect.RequestMetadata _ -> nodes.describe(topic, metadataAdapter);
       case ProducerEffect.RequestProducerId request ->
           nodes.sendToAny(
@@ -379,6 +372,18 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
               requireNonNull(
                   pendingFlushes.remove(flushed.token()), "the core completes each flush once"));
     }
+  }
+
+  private ProducerException exceptionOf(ProducerEffect.Failed failure) {
+    if (failure.error() == ErrorCode.OVERLOADED && !failure.mayBeWritten()) {
+      return new BufferExhaustedException(topic, failure.partition(), memory.limit());
+    }
+    return new ProducerException(
+        failure.error(),
+        topic,
+        failure.partition(),
+        failure.mayBeWritten(),
+        nodes.explain(failure.error(), failure.reason()));
   }
 
   private void reportResults(

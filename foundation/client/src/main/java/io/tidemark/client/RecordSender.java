@@ -6,9 +6,9 @@ import io.tidemark.client.internal.KeyValueSerialization;
 import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.core.producer.SendQueueItem;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
-import io.tidemark.client.internal.producer.ProducerMemoryLimiter.Account;
+import io.tidemark.client.internal.core.producer.BufferShares;
 import io.tidemark.client.internal.producer.SendQueue;
-import io.tidemark.client.internal.producer.TopicBufferAccounts;
+import io.tidemark.client.internal.producer.TopicDestinations;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
@@ -119,11 +119,13 @@ final class RecordSender<K, V> {
     try {
       OutgoingRecord outgoing = serialize(record, callback);
       TopicWriter writer = writerFor(record, transaction);
-      Account account = writer.results().accounts().assignAccount(outgoing);
-      if (!memory.tryReserve(account, outgoing.bytes)) {
-        return reservationFailure(record, outgoing.bytes);
-      }
-      return enqueue(record, outgoing, writer, transaction);
+      int account =
+          memory.tryReserveCommon(outgoing.bytes)
+              ? BufferShares.COMMON_ACCOUNT
+              : memory.tryReserve(
+                  outgoing.bytes,
+                  writer.results().destinations().destinationOf(outgoing, /* canWait= */ false));
+      return enqueue(record, outgoing, account, writer, transaction);
     } catch (RuntimeException e) {
       return e;
     }
@@ -150,15 +152,15 @@ final class RecordSender<K, V> {
       return CompletableFuture.failedFuture(reservationFailure(record, outgoing.bytes));
     }
     CompletableFuture<PendingSend> result = new CompletableFuture<>();
-    Account account = writer.results().accounts().assignAccount(outgoing);
-    memory
-        .reserve(account, outgoing.bytes)
-        .thenAccept(
-            granted -> {
-              RuntimeException rejection =
-                  granted
-                      ? enqueue(record, outgoing, writer, transaction)
-                      : reservationFailure(record, outgoing.bytes);
+    TopicDestinations destinations = writer.results().destinations();
+    CompletionStage<Integer> reserved =
+        memory.tryReserveCommon(outgoing.bytes)
+            ? CompletableFuture.completedFuture(BufferShares.COMMON_ACCOUNT)
+            : memory.reserve(
+                outgoing.bytes, () -> destinations.destinationOf(outgoing, /* canWait= */ true));
+    reserved.thenAccept(
+            account -> {
+              RuntimeException rejection = enqueue(record, outgoing, account, writer, transaction);
               if (rejection == null) {
                 result.complete(pendingSend);
               } else {
@@ -210,12 +212,19 @@ final class RecordSender<K, V> {
   /**
    * Passes the record to its transaction or its topic's actor. Returns null on success, and
    * otherwise releases the record's memory and returns the reason.
+   *
+   * @param account the account that is charged for the record, or {@link BufferShares#NO_ROOM}
    */
   private @Nullable RuntimeException enqueue(
       ProducerRecord<K, V> record,
       OutgoingRecord outgoing,
+      int account,
       TopicWriter writer,
       @Nullable OpenTransaction transaction) {
+    if (account == BufferShares.NO_ROOM) {
+      return reservationFailure(record, outgoing.bytes);
+    }
+    outgoing.setBufferAccount(account);
     try {
       if (transaction != null) {
         transaction.add(writer, outgoing);
@@ -224,7 +233,7 @@ final class RecordSender<K, V> {
       }
       return null;
     } catch (RuntimeException e) {
-      writer.results().accounts().credit(outgoing.completeAlone().charges());
+      memory.credit(outgoing.completeAlone().charges());
       memory.release(outgoing.bytes);
       return asProducerException(record, e);
     }
@@ -272,7 +281,7 @@ final class RecordSender<K, V> {
     SendQueue sendQueue = new SendQueue();
     SendResultDispatcher results =
         new SendResultDispatcher(
-            client.pool(), completionQueue, memory, new TopicBufferAccounts(memory));
+            client.pool(), completionQueue, memory, new TopicDestinations(name));
     return new TopicWriter(
         sendQueue,
         results,

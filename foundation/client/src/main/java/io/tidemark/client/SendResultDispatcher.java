@@ -4,7 +4,7 @@ import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
-import io.tidemark.client.internal.producer.TopicBufferAccounts;
+import io.tidemark.client.internal.producer.TopicDestinations;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.ArrayList;
@@ -27,23 +27,23 @@ final class SendResultDispatcher {
   private final ElasticThreadPool.TaskQueue completionQueue;
   private final ElasticThreadPool.TaskQueue callbackQueue;
   private final ProducerMemoryLimiter memory;
-  private final TopicBufferAccounts accounts;
+  private final TopicDestinations destinations;
   private volatile boolean hasCallbacks;
 
   SendResultDispatcher(
       ElasticThreadPool pool,
       ElasticThreadPool.TaskQueue completionQueue,
       ProducerMemoryLimiter memory,
-      TopicBufferAccounts accounts) {
+      TopicDestinations destinations) {
     this.pool = pool;
     this.completionQueue = completionQueue;
     this.callbackQueue = pool.newOrderedLane();
     this.memory = memory;
-    this.accounts = accounts;
+    this.destinations = destinations;
   }
 
-  TopicBufferAccounts accounts() {
-    return accounts;
+  TopicDestinations destinations() {
+    return destinations;
   }
 
   /**
@@ -55,7 +55,7 @@ final class SendResultDispatcher {
       CompletedRecords records,
       IntFunction<@Nullable RecordMetadata> metadataAt,
       @Nullable Throwable failure) {
-    accounts.credit(records.charges());
+    memory.credit(records.charges());
     List<Runnable> batch = new ArrayList<>();
     boolean anyCallback = false;
     for (int i = 0; i < records.callbacks().size(); i++) {

@@ -36,8 +36,8 @@ import java.util.Map;
 import java.util.UUID;
 
 /**
- * A broker without a log in the client's own actor system. It leads every partition of every topic,
- * and holds its answers back on request.
+ * A broker without a log in the client's own actor system. It leads every partition of every topic
+ * whose name does not begin with "missing-", and holds its answers back on request.
  */
 final class FakeBroker {
   static final int MAX_BATCH_BYTES = 4_000;
@@ -151,14 +151,15 @@ final class FakeBroker {
   }
 
   private TopicDescribed description(String topic) {
+    boolean isMissing = topic.startsWith("missing-");
     List<Integer> all = List.of(ID);
     PartitionState state = ClientFixtures.allInSync(all, ID, /* epoch= */ 1);
     return new TopicDescribed(
         ErrorCode.NONE,
         topic,
-        UUID.nameUUIDFromBytes(topic.getBytes(StandardCharsets.UTF_8)),
+        isMissing ? null : UUID.nameUUIDFromBytes(topic.getBytes(StandardCharsets.UTF_8)),
         maxBatchBytes,
-        Collections.nCopies(partitions, state),
+        Collections.nCopies(isMissing ? 0 : partitions, state),
         Map.of(ID, address),
         all,
         ID,

@@ -397,6 +397,25 @@ class ProducerTest {
   }
 
   @Test
+  void many_missing_topics_leave_buffer_for_the_first_send_to_another_topic() throws Exception {
+    Producer<String, String> producer =
+        Producer.create(settings.withBatchSize(1_024).withBufferMemory(50_000));
+    List<CompletableFuture<RecordMetadata>> missing = new ArrayList<>();
+    for (int i = 0; i < 200; i++) {
+      var record = new ProducerRecord<>("missing-" + i % 40, "customer", LARGE);
+      missing.add(producer.send(record).toCompletableFuture());
+    }
+
+    // A send is rejected while the missing topics are still being looked up.
+    await(() -> assertEquals(0, producer.send(record(LARGE)).toCompletableFuture().join().offset()));
+
+    assertThat(missing).anyMatch(it -> !it.isDone()).anyMatch(CompletableFuture::isDone);
+    missing.stream()
+        .filter(CompletableFuture::isDone)
+        .forEach(it -> failureOf(BufferExhaustedException.class, it));
+  }
+
+  @Test
   void a_record_larger_than_the_buffer_memory_fails_the_stream_instead_of_waiting_forever() {
     CompletionStage<?> done =
         Source.single("x".repeat(2_000))

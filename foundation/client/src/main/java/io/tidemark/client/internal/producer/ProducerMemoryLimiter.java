@@ -1,15 +1,20 @@
 package io.tidemark.client.internal.producer;
 
-import java.util.ArrayDeque;
+import static io.tidemark.client.internal.core.producer.BufferShares.COMMON_ACCOUNT;
+import static io.tidemark.client.internal.core.producer.BufferShares.NO_ROOM;
+
+import io.tidemark.client.internal.core.producer.BufferCharge;
+import io.tidemark.client.internal.core.producer.BufferShares;
+import io.tidemark.client.internal.core.producer.BufferShares.Destination;
 import java.util.ArrayList;
-import java.util.Deque;
-import java.util.LinkedHashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
-import java.util.Map;
+import java.util.SequencedSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.Supplier;
 
 /**
  * Enforces a producer's {@code buffer-memory} across all its topics. Each record reserves its size
@@ -17,62 +22,12 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * delivered. Closing the producer can therefore wait for all records by waiting until nothing is
  * reserved. This class is thread-safe.
  *
- * <p>Records for a missing topic or an unreachable leader stay until their delivery timeout, and
- * must not stop the other destinations meanwhile. A burst can fill the buffer long before such a
- * fault is known, so every destination has a share, which shrinks with the square of the free
- * memory. One destination can take about 78% of the buffer. After n destinations in a row have
- * taken their shares, about 1/(16n) is still free, whereas a share in proportion to the free memory
- * would let that rest shrink exponentially.
+ * <p>While the buffer has plenty of room, a reservation needs neither a lock nor the record's
+ * destination. Beyond that, {@link BufferShares} decides.
  */
 public final class ProducerMemoryLimiter {
-  private record Waiter(long bytes, CompletableFuture<Boolean> granted) {}
-
-  /** The memory of one destination's records that have no result yet. */
-  public final class Account {
-    /** Whether the records count towards the pool of the destinations without a leader. */
-    private final boolean isPooled;
-
-    private volatile boolean hasLeader;
-    private final AtomicLong bytes = new AtomicLong();
-
-    /** Whether callers are waiting for memory for this destination. */
-    private volatile boolean isAwaited;
-
-    private Account(boolean hasLeader) {
-      this.isPooled = !hasLeader;
-      this.hasLeader = hasLeader;
-    }
-
-    boolean hasLeader() {
-      return hasLeader;
-    }
-
-    /** Sets whether the destination has a leader, which frees its waiting callers from the pool. */
-    void setHasLeader(boolean value) {
-      hasLeader = value;
-      if (value && isAwaited) {
-        grantToWaiters();
-      }
-    }
-
-    private void charge(long amount) {
-      bytes.addAndGet(amount);
-      if (isPooled) {
-        leaderlessBytes.addAndGet(amount);
-      }
-    }
-
-    /** Lowers the account. Waiting callers notice that when the memory is released. */
-    public void credit(long amount) {
-      charge(-amount);
-    }
-  }
-
-  /** A destination's share of a pool is this factor times the square of the pool's free part. */
-  private static final int SHARE_FACTOR = 16;
-
-  /** The factor for a destination without a leader, whose records may never be written. */
-  private static final int LEADERLESS_SHARE_FACTOR = 4;
+  private record Waiter(
+      long bytes, Supplier<Destination> destination, CompletableFuture<Integer> account) {}
 
   /** Size of a cache line, as a number of longs; some processors use two lines together. */
   private static final int CACHE_LINE_LONGS = 16;
@@ -80,17 +35,14 @@ public final class ProducerMemoryLimiter {
   private static final int RESERVED_INDEX = CACHE_LINE_LONGS;
   private static final int RELEASED_INDEX = 3 * CACHE_LINE_LONGS;
 
-  private final long limit;
-  private final boolean hasShares;
-
   /**
-   * Three quarters of the limit. Up to this use of the buffer, no destination with a leader can
-   * have exceeded its share. It is also the pool for all destinations without a known leader,
-   * because wrong topic names or an outage can create any number of them.
+   * A release serves only the first waiters, unless this fraction of the buffer has been released
+   * since all were checked. Otherwise each record would cost time for every waiting stream.
    */
-  private final long threeQuarters;
+  private static final int FULL_CHECKS_PER_BUFFER = 1_024;
 
-  private final AtomicLong leaderlessBytes = new AtomicLong();
+  private final long limit;
+  private final long commonSize;
 
   /**
    * Total of reserved and of released bytes, each in its own cache line. Different threads update
@@ -103,12 +55,11 @@ public final class ProducerMemoryLimiter {
 
   private final CompletableFuture<Void> drained = new CompletableFuture<>();
 
-  /**
-   * Each destination's reservations that wait for memory, in order of arrival. Access is
-   * synchronized on this map.
-   */
-  private final Map<Account, Deque<Waiter>> waiters = new LinkedHashMap<>();
+  /** The waiting reservations, in order of arrival. This set's lock also guards the shares. */
+  private final SequencedSet<Waiter> waiters = new LinkedHashSet<>();
 
+  private final BufferShares shares;
+  private volatile long releasedTotalAtFullCheck;
   private volatile boolean hasWaiters;
   private volatile boolean closed;
 
@@ -119,17 +70,8 @@ public final class ProducerMemoryLimiter {
    */
   public ProducerMemoryLimiter(long limit, boolean hasShares) {
     this.limit = limit;
-    this.hasShares = hasShares;
-    this.threeQuarters = limit / 4 * 3;
-  }
-
-  /**
-   * Creates the account of a destination.
-   *
-   * @param hasLeader false for records that arrive while no leader is known, as for a missing topic
-   */
-  public Account newAccount(boolean hasLeader) {
-    return new Account(hasLeader);
+    this.shares = new BufferShares(limit, hasShares);
+    this.commonSize = shares.commonSize();
   }
 
   public long limit() {
@@ -148,126 +90,143 @@ public final class ProducerMemoryLimiter {
   }
 
   /**
-   * Reserves memory without waiting. Returns false if the buffer or the destination's share is
-   * full, if the buffer is closed, or if earlier callers are waiting for that destination.
+   * Reserves memory in the common account, if the buffer is so empty that any destination may have
+   * it. If this returns false, the other methods may still succeed.
    */
-  public boolean tryReserve(Account account, long bytes) {
-    if (account.isAwaited || !tryAddReservation(account, bytes)) {
-      return false;
-    }
+  public boolean tryReserveCommon(long bytes) {
+    long before;
+    do {
+      before = totals.get(RESERVED_INDEX);
+      if (closed || hasWaiters || !fitsIntoCommon(before + bytes)) {
+        return false;
+      }
+    } while (!totals.compareAndSet(RESERVED_INDEX, before, before + bytes));
     if (closed) {
       // A concurrent close() may have missed this reservation, and reported an empty buffer.
-      account.credit(bytes);
       release(bytes);
       return false;
     }
     return true;
   }
 
-  /**
-   * Adds to the reserved total unless the buffer is closed or too full, regardless of any waiting
-   * callers.
-   */
-  private boolean tryAddReservation(Account account, long bytes) {
-    long before;
-    do {
-      before = totals.get(RESERVED_INDEX);
-      if (closed || !hasRoom(account, before, bytes)) {
-        return false;
-      }
-    } while (!totals.compareAndSet(RESERVED_INDEX, before, before + bytes));
-    account.charge(bytes);
-    return true;
-  }
-
-  /**
-   * Returns whether the destination may add to this reserved total. It tries the cached released
-   * total first, to avoid reading a cache line that other threads write.
-   */
-  private boolean hasRoom(Account account, long reservedTotal, long bytes) {
-    if (account.hasLeader && reservedTotal + bytes - cachedReleasedTotal <= threeQuarters) {
+  /** Tries the cached released total first, to avoid a cache line that other threads write. */
+  private boolean fitsIntoCommon(long reservedTotal) {
+    if (reservedTotal - cachedReleasedTotal <= commonSize) {
       return true;
     }
     long releasedTotal = totals.get(RELEASED_INDEX);
     cachedReleasedTotal = releasedTotal;
-    long free = limit - (reservedTotal - releasedTotal);
-    return bytes <= free && (!hasShares || isWithinShare(account, free));
+    return reservedTotal - releasedTotal <= commonSize;
   }
 
   /**
-   * Returns whether a destination may add a record. The new record does not count, so that a record
-   * that is larger than the share is not rejected forever.
+   * Reserves memory without waiting, and returns the account that was charged. Returns {@link
+   * BufferShares#NO_ROOM} if the destination has no room, or if the buffer is closed.
    */
-  private boolean isWithinShare(Account account, long free) {
-    long held = account.bytes.get();
-    if (account.hasLeader) {
-      return held <= shareOf(limit, free, SHARE_FACTOR);
+  public int tryReserve(long bytes, Destination destination) {
+    synchronized (waiters) {
+      return tryAddReservation(
+          bytes, destination, waiters.isEmpty() ? 0 : waiters.getFirst().bytes());
     }
-    long freeInPool = Math.min(free, threeQuarters - leaderlessBytes.get());
-    return freeInPool > 0 && held <= shareOf(threeQuarters, freeInPool, LEADERLESS_SHARE_FACTOR);
   }
 
-  private static double shareOf(long pool, long free, int factor) {
-    return (double) factor * free * free / pool;
+  /** The caller holds the lock. The loop is for concurrent calls of {@link #tryReserveCommon}. */
+  private int tryAddReservation(long bytes, Destination destination, long awaitedBytes) {
+    while (!closed) {
+      long releasedTotal = totals.get(RELEASED_INDEX);
+      long before = totals.get(RESERVED_INDEX);
+      int account = shares.admit(destination, bytes, before - releasedTotal, awaitedBytes);
+      if (account == NO_ROOM) {
+        break;
+      }
+      if (totals.compareAndSet(RESERVED_INDEX, before, before + bytes)) {
+        shares.charge(account, bytes);
+        return account;
+      }
+    }
+    return NO_ROOM;
   }
 
   /**
-   * Reserves memory as soon as it is available. The stage completes with true on success, or with
-   * false if the buffer is closed first.
+   * Reserves memory as soon as it is available. The stage completes with the account that was
+   * charged, or with {@link BufferShares#NO_ROOM} if the buffer is closed first.
    *
    * @param bytes not more than the buffer's limit
+   * @param destination is called for each attempt, because the leader can change meanwhile
    */
-  public CompletionStage<Boolean> reserve(Account account, long bytes) {
-    if (tryReserve(account, bytes)) {
-      return CompletableFuture.completedFuture(true);
-    }
-    Waiter waiter = new Waiter(bytes, new CompletableFuture<>());
+  public CompletionStage<Integer> reserve(long bytes, Supplier<Destination> destination) {
     synchronized (waiters) {
-      waiters.computeIfAbsent(account, it -> new ArrayDeque<>()).add(waiter);
-      account.isAwaited = true;
+      // Set before the attempt, so that a release that the attempt misses looks for waiters.
       hasWaiters = true;
+      int account = tryReserve(bytes, destination.get());
+      if (account != NO_ROOM || closed) {
+        hasWaiters = !waiters.isEmpty();
+        return CompletableFuture.completedFuture(account);
+      }
+      Waiter waiter = new Waiter(bytes, destination, new CompletableFuture<>());
+      waiters.add(waiter);
+      return waiter.account();
     }
-    // Memory may have been released, or the buffer closed, before this waiter was in the queue.
-    grantToWaiters();
-    return waiter.granted();
+  }
+
+  /** Credits the accounts of records that have a result. Release the records' memory afterwards. */
+  public void credit(List<BufferCharge> charges) {
+    for (BufferCharge charge : charges) {
+      if (charge.account() != COMMON_ACCOUNT) {
+        synchronized (waiters) {
+          shares.charge(charge.account(), -charge.bytes());
+        }
+        retryWaiters();
+      }
+    }
   }
 
   /** Frees memory whose account has been credited. */
   public void release(long bytes) {
     long releasedTotal = totals.addAndGet(RELEASED_INDEX, bytes);
     if (hasWaiters) {
-      grantToWaiters();
+      grantToWaiters(releasedTotal - releasedTotalAtFullCheck > limit / FULL_CHECKS_PER_BUFFER);
     }
     if (closed && releasedTotal == totals.get(RESERVED_INDEX)) {
       drained.complete(null);
     }
   }
 
+  /** Checks all waiting reservations again. Call this when their leaders may have changed. */
+  public void retryWaiters() {
+    if (hasWaiters) {
+      grantToWaiters(/* checksAll= */ true);
+    }
+  }
+
   /**
-   * Reserves memory for the waiting callers in order, as far as it lasts, or rejects them if the
-   * buffer is closed. Their futures are completed outside the lock.
+   * Reserves memory for the waiting callers in order, or rejects them if the buffer is closed.
+   * Their futures are completed outside the lock.
+   *
+   * @param checksAll whether to go on behind the first waiter that gets no memory
    */
-  private void grantToWaiters() {
+  private void grantToWaiters(boolean checksAll) {
     List<Runnable> completions = new ArrayList<>();
     synchronized (waiters) {
-      waiters.forEach((account, queue) -> grantInOrder(account, queue, completions));
-      waiters.values().removeIf(Deque::isEmpty);
+      if (checksAll) {
+        releasedTotalAtFullCheck = totals.get(RELEASED_INDEX);
+      }
+      long awaitedBytes = 0;
+      for (Iterator<Waiter> queue = waiters.iterator(); queue.hasNext(); ) {
+        Waiter waiter = queue.next();
+        int account = tryAddReservation(waiter.bytes(), waiter.destination().get(), awaitedBytes);
+        if (account != NO_ROOM || closed) {
+          queue.remove();
+          completions.add(() -> waiter.account().complete(account));
+        } else if (!checksAll) {
+          break;
+        } else if (awaitedBytes == 0) {
+          awaitedBytes = waiter.bytes();
+        }
+      }
       hasWaiters = !waiters.isEmpty();
     }
     completions.forEach(Runnable::run);
-  }
-
-  /** Serves one destination's waiting callers, up to the first for which there is no room. */
-  private void grantInOrder(Account account, Deque<Waiter> queue, List<Runnable> completions) {
-    while (!queue.isEmpty()) {
-      boolean isReserved = tryAddReservation(account, queue.getFirst().bytes());
-      if (!isReserved && !closed) {
-        return;
-      }
-      CompletableFuture<Boolean> granted = queue.removeFirst().granted();
-      completions.add(() -> granted.complete(isReserved));
-    }
-    account.isAwaited = false;
   }
 
   /** Rejects further reservations. Completes when all reserved memory is released. */
@@ -276,7 +235,7 @@ public final class ProducerMemoryLimiter {
     synchronized (waiters) {
       closed = true;
     }
-    grantToWaiters();
+    retryWaiters();
     if (usedBytes() == 0) {
       drained.complete(null);
     }

@@ -5,6 +5,8 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.tidemark.client.internal.core.producer.BufferShares;
+import io.tidemark.client.internal.core.producer.BufferShares.Destination;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -15,29 +17,33 @@ import org.junit.jupiter.api.Test;
 class ProducerMemoryLimiterTest {
   private final ProducerMemoryLimiter memory =
       new ProducerMemoryLimiter(100, /* hasShares= */ false);
-  private final ProducerMemoryLimiter.Account account = memory.newAccount(/* hasLeader= */ true);
+  private final Destination destination = new Destination("orders", 0, 1);
 
   private CompletableFuture<Boolean> reserve(long bytes) {
-    return memory.reserve(account, bytes).toCompletableFuture();
+    return memory
+        .reserve(bytes, () -> destination)
+        .thenApply(account -> account != BufferShares.NO_ROOM)
+        .toCompletableFuture();
   }
 
   @Test
   void memory_is_reserved_only_if_the_request_fits() {
-    assertTrue(memory.tryReserve(account, 60));
-    assertFalse(memory.tryReserve(account, 41));
-    assertTrue(memory.tryReserve(account, 40));
+    assertTrue(memory.tryReserveCommon(60));
+    assertFalse(memory.tryReserveCommon(41));
+    assertTrue(memory.tryReserveCommon(40));
     assertEquals(100, memory.usedBytes());
   }
 
   @Test
   void waiting_requests_are_served_in_order_and_before_new_ones() {
-    memory.tryReserve(account, 100);
+    memory.tryReserveCommon(100);
     CompletableFuture<Boolean> large = reserve(90);
     CompletableFuture<Boolean> small = reserve(10);
 
     memory.release(50);
     assertFalse(large.isDone() || small.isDone());
-    assertFalse(memory.tryReserve(account, 1));
+    assertFalse(memory.tryReserveCommon(1));
+    assertEquals(BufferShares.NO_ROOM, memory.tryReserve(1, destination));
     memory.release(50);
 
     assertTrue(large.getNow(false));
@@ -47,7 +53,7 @@ class ProducerMemoryLimiterTest {
 
   @Test
   void a_closed_buffer_rejects_reservations_and_notifies_waiting_requests() {
-    memory.tryReserve(account, 100);
+    memory.tryReserveCommon(100);
     CompletableFuture<Boolean> waiting = reserve(10);
 
     CompletableFuture<Void> empty = memory.close().toCompletableFuture();
@@ -57,7 +63,7 @@ class ProducerMemoryLimiterTest {
     assertFalse(empty.isDone());
     memory.release(100);
     assertTrue(empty.isDone());
-    assertFalse(memory.tryReserve(account, 1));
+    assertFalse(memory.tryReserveCommon(1));
   }
 
   @Test

@@ -77,7 +77,6 @@ public final class ProducerModel {
   private final ProducerCore core;
   private final ProducerMemoryLimiter memory =
       new ProducerMemoryLimiter(MEMORY, /* hasShares= */ false);
-  private final ProducerMemoryLimiter.Account account = memory.newAccount(/* hasLeader= */ true);
   private final List<ModelLog> logs = new ArrayList<>();
   private final Map<Integer, Deque<ProducerEffect.SendBatch>> requests = new HashMap<>();
   private final Deque<QueuedResponse> responses = new ArrayDeque<>();
@@ -156,7 +155,7 @@ public final class ProducerModel {
     int explicit = happens(0.3) || partition == logs.size() ? partition : -1;
     ByteBuffer key = happens(0.3) ? ByteBuffer.allocate(4).putInt(0, random.nextInt(20)) : null;
     int size = Long.BYTES + random.nextInt(happens(0.02) ? 2_000 : 300);
-    if (!memory.tryReserve(account, size)) {
+    if (!memory.tryReserveCommon(size)) {
       rejected++;
       return;
     }
@@ -177,7 +176,7 @@ public final class ProducerModel {
     ByteBuffer value = ByteBuffer.allocate(size).putLong(0, token);
     OutgoingRecord record =
         ProducerFixture.outgoing(new ProducerRecord<>("topic", explicit, key, value), token);
-    record.setBufferAccount(random.nextInt(3));
+    record.setBufferAccount(2 * random.nextInt(3));
     unsettledCharges += record.bytes;
     unsettledReservations += record.bytes;
     execute(core.send(record, now));
@@ -391,7 +390,7 @@ public final class ProducerModel {
     runUntilIdle();
     int before = acknowledged;
     for (int partition = 0; partition < logs.size(); partition++) {
-      assertTrue(memory.tryReserve(account, Long.BYTES), "memory that never came back");
+      assertTrue(memory.tryReserveCommon(Long.BYTES), "memory that never came back");
       send(partition, null, Long.BYTES);
     }
     runUntilIdle();

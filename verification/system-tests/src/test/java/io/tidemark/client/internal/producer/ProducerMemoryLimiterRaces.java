@@ -3,6 +3,8 @@ package io.tidemark.client.internal.producer;
 import static io.tidemark.interleavings.Races.race;
 import static io.tidemark.interleavings.Races.require;
 
+import io.tidemark.client.internal.core.producer.BufferShares;
+import io.tidemark.client.internal.core.producer.BufferShares.Destination;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
@@ -13,7 +15,7 @@ public final class ProducerMemoryLimiterRaces {
 
   private final ProducerMemoryLimiter memory =
       new ProducerMemoryLimiter(LIMIT, /* hasShares= */ false);
-  private final ProducerMemoryLimiter.Account account = memory.newAccount(/* hasLeader= */ true);
+  private final Destination destination = new Destination("orders", 0, 1);
   private CompletableFuture<Void> emptied;
   private CompletableFuture<Boolean> waiter;
 
@@ -32,7 +34,7 @@ public final class ProducerMemoryLimiterRaces {
   }
 
   private void a_waiting_sender_gets_a_result_when_a_release_races_with_close() {
-    memory.tryReserve(account, LIMIT);
+    memory.tryReserveCommon(LIMIT);
     reserve();
 
     race(() -> memory.release(LIMIT), this::close);
@@ -42,7 +44,7 @@ public final class ProducerMemoryLimiterRaces {
   }
 
   private void a_new_sender_does_not_miss_a_concurrent_release() {
-    memory.tryReserve(account, LIMIT);
+    memory.tryReserveCommon(LIMIT);
 
     race(this::reserve, () -> memory.release(LIMIT));
 
@@ -50,9 +52,9 @@ public final class ProducerMemoryLimiterRaces {
   }
 
   private void close_waits_for_an_earlier_record_while_it_rejects_a_concurrent_one() {
-    memory.tryReserve(account, RECORD);
+    memory.tryReserveCommon(RECORD);
 
-    race(() -> memory.tryReserve(account, RECORD), this::close);
+    race(() -> memory.tryReserveCommon(RECORD), this::close);
 
     require(!emptied.isDone(), "close waits for the earlier record");
   }
@@ -65,7 +67,11 @@ public final class ProducerMemoryLimiterRaces {
   }
 
   private void reserve() {
-    waiter = memory.reserve(account, RECORD).toCompletableFuture();
+    waiter =
+        memory
+            .reserve(RECORD, () -> destination)
+            .thenApply(account -> account != BufferShares.NO_ROOM)
+            .toCompletableFuture();
   }
 
   private void close() {

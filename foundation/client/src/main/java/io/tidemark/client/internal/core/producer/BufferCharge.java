@@ -3,6 +3,6 @@ package io.tidemark.client.internal.core.producer;
 /**
  * Buffer memory that counts against one destination's share until its records have a result.
  *
- * @param account identifies the destination within its topic. The core only hands it back
+ * @param account a number from {@link BufferShares#admit}
  */
 public record BufferCharge(int account, long bytes) {}

@@ -347,6 +347,7 @@ public final class ProducerCore {
       if (topicState == TopicState.AWAITING_CHANGE) {
         topicState = TopicState.NOT_FOUND;
       }
+      rejectRecordsOfFirstLookup(effects);
       return effects;
     }
     if (topicId != null && !topicId.equals(newTopicId)) {
@@ -375,6 +376,21 @@ public final class ProducerCore {
     sendAllDueBatches(now, effects);
     flushes.completeFinished(effects);
     return effects;
+  }
+
+  /** Rejects the records that got buffer memory only because their topic might have existed. */
+  private void rejectRecordsOfFirstLookup(List<ProducerEffect> effects) {
+    List<AwaitingMetadata> waiting = List.copyOf(awaitingMetadata);
+    awaitingMetadata.clear();
+    for (AwaitingMetadata next : waiting) {
+      if (next instanceof DeferredRecord(OutgoingRecord record, _)
+          && record.bufferAccount() == BufferShares.FIRST_LOOKUP_ACCOUNT) {
+        String reason = "the topic was not found, and the buffer is full";
+        effects.add(rejectionOf(record, record.partition, ErrorCode.OVERLOADED, reason));
+      } else {
+        awaitingMetadata.add(next);
+      }
+    }
   }
 
   /**
