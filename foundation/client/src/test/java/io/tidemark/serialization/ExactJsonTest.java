@@ -8,11 +8,13 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.fasterxml.jackson.annotation.JsonAlias;
+import com.fasterxml.jackson.annotation.JsonAnyGetter;
 import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonFormat;
 import com.fasterxml.jackson.annotation.JsonIgnore;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonInclude;
+import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonSubTypes;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.annotation.JsonTypeName;
@@ -33,10 +35,13 @@ import java.time.OffsetDateTime;
 import java.time.ZoneId;
 import java.time.ZonedDateTime;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.function.Executable;
@@ -406,6 +411,139 @@ class ExactJsonTest {
 
     assertEquals(List.of("tea"), copy.getItems());
     assertEquals(Map.of("tea", 3), copy.getPrices());
+  }
+
+  static class Labelled<T> {
+    final transient List<T> labels = new ArrayList<>(/* initialCapacity= */ 1);
+
+    public List<T> getLabels() {
+      return Collections.unmodifiableList(labels);
+    }
+  }
+
+  static final class Shelf extends Labelled<Order> {
+    public List<String> stored = new ArrayList<>();
+    transient List<String> items = new ArrayList<>();
+    transient Set<Long> lazy;
+    transient int[] counts;
+    transient int visits;
+    transient LocalDate opened;
+    transient List<String> cache;
+
+    public List<String> getItems() {
+      return List.copyOf(items);
+    }
+
+    public Set<Long> getNumbers() {
+      if (lazy == null) {
+        lazy = new HashSet<>();
+      }
+      return lazy;
+    }
+
+    public int[] getCounts() {
+      return counts;
+    }
+
+    public int getVisits() {
+      return visits;
+    }
+
+    @JsonFormat(pattern = "dd.MM.yyyy")
+    public LocalDate getOpened() {
+      return opened;
+    }
+
+    public List<String> getSorted() {
+      if (cache == null) {
+        cache = new ArrayList<>(stored.stream().sorted().toList());
+      }
+      return cache;
+    }
+  }
+
+  static final class Ticket {
+    final int id;
+    transient List<String> notes = new ArrayList<>();
+
+    @JsonCreator
+    Ticket(@JsonProperty("id") int id) {
+      this.id = id;
+    }
+
+    public List<String> getNotes() {
+      return notes;
+    }
+  }
+
+  @Test
+  void a_transient_field_that_a_getter_exposes_is_restored() throws Exception {
+    Shelf shelf = new Shelf();
+    shelf.labels.add(new Order("a", 1));
+    shelf.stored = List.of("b", "a");
+    shelf.items.add("tea");
+    shelf.getNumbers().add(7L);
+    shelf.counts = new int[] {1, 2};
+    shelf.visits = 3;
+    shelf.opened = LocalDate.of(2027, 1, 8);
+    Ticket ticket = new Ticket(1);
+    ticket.notes.add("urgent");
+    String json = write(Shelf.class, shelf);
+
+    assertEquals(json, write(Shelf.class, read(Shelf.class, json)));
+    assertEquals(shelf.labels, read(Shelf.class, json).labels);
+    assertEquals(ticket.notes, read(Ticket.class, write(Ticket.class, ticket)).notes);
+    assertEquals(ticket.notes, read(Ticket.class, "{'notes':['urgent'],'id':1}").notes);
+  }
+
+  static class Copying {
+    final transient List<String> contents = new ArrayList<>();
+
+    public List<String> getItems() {
+      return new ArrayList<>(contents);
+    }
+  }
+
+  static final class DeclaredAsComputed extends Copying {
+    @Override
+    @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+    public List<String> getItems() {
+      return super.getItems();
+    }
+  }
+
+  static final class Converting {
+    transient Set<String> tags = new HashSet<>();
+
+    public List<String> getTags() {
+      return List.copyOf(tags);
+    }
+  }
+
+  static final class Untyped {
+    transient List<Object> things = new ArrayList<>();
+
+    public List<Object> getThings() {
+      return things;
+    }
+  }
+
+  static final class Extensible {
+    transient Map<String, String> extras = new HashMap<>();
+
+    @JsonAnyGetter
+    public Map<String, String> all() {
+      return extras;
+    }
+  }
+
+  @Test
+  void a_getter_whose_transient_field_cannot_be_restored_is_refused() throws Exception {
+    assertRefused(Copying.class, "Copying.items", "'contents'");
+    assertRefused(Converting.class, "Converting.tags", "add a setter");
+    assertRefused(Untyped.class, "Untyped.things[]", "JsonNode");
+    assertRefused(Extensible.class, "Extensible.all", "@JsonAnySetter");
+    assertEquals("{\"items\":[]}", write(DeclaredAsComputed.class, new DeclaredAsComputed()));
   }
 
   record Switches(

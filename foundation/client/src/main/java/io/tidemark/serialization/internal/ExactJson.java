@@ -64,7 +64,7 @@ public final class ExactJson {
             context.appendAnnotationIntrospector(new SealedTypeNames());
             context.addBeanSerializerModifier(new SubclassCheck());
             context.addBeanDeserializerModifier(new ExactScalars());
-            context.addBeanDeserializerModifier(new GetterOnlyCollections());
+            context.addBeanDeserializerModifier(new GetterOnlyProperties());
             context.addBeanDeserializerModifier(
                 new RenamedFieldCheck(mapper::getSerializationConfig));
           }

@@ -1,5 +1,6 @@
 package io.tidemark.serialization.internal;
 
+import com.fasterxml.jackson.annotation.JsonAnySetter;
 import com.fasterxml.jackson.annotation.JsonIgnoreProperties;
 import com.fasterxml.jackson.annotation.JsonTypeInfo;
 import com.fasterxml.jackson.databind.BeanDescription;
@@ -16,6 +17,7 @@ import com.fasterxml.jackson.databind.deser.BeanDeserializerBase;
 import com.fasterxml.jackson.databind.deser.DefaultDeserializationContext;
 import com.fasterxml.jackson.databind.deser.ValueInstantiator;
 import com.fasterxml.jackson.databind.introspect.AnnotatedClass;
+import com.fasterxml.jackson.databind.introspect.AnnotatedField;
 import com.fasterxml.jackson.databind.introspect.AnnotatedMember;
 import com.fasterxml.jackson.databind.introspect.BeanPropertyDefinition;
 import com.fasterxml.jackson.databind.jsontype.NamedType;
@@ -267,6 +269,46 @@ final class JsonTypeCheck {
             path + "." + property.getInternalName());
       }
     }
+    visitGetters(bean, written, path);
+  }
+
+  /** Checks the data that only a getter writes, because its field is transient or ignored. */
+  private void visitGetters(BeanDescription bean, BeanDescription written, String path) {
+    GetterOnlyProperties.Findings getters = GetterOnlyProperties.examine(config, bean);
+    getters
+        .restored()
+        .forEach(
+            (name, field) -> {
+              if (!SealedTypeNames.hasOwnFormat(field)
+                  && !field.hasAnnotation(JsonTypeInfo.class)) {
+                visit(field.getType(), path + "." + name);
+              }
+            });
+    for (GetterOnlyProperties.Doubt doubt : getters.doubtful()) {
+      refuseLossy(
+          doubt.property().getPrimaryType(),
+          path + "." + doubt.property().getInternalName(),
+          "its getter may return the transient or ignored field '%s', which nothing would restore; add a setter, or mark a computed getter with @JsonProperty(access = READ_ONLY)"
+              .formatted(doubt.field()));
+    }
+    AnnotatedMember anyGetter = written.findAnyGetter();
+    if (anyGetter != null
+        && bean.findAnySetterAccessor() == null
+        && !hasAnySetterParameter(bean.getBeanClass())
+        && (anyGetter instanceof AnnotatedField
+            || GetterOnlyProperties.hasUnwrittenMap(config, bean))) {
+      refuseLossy(
+          anyGetter.getType(),
+          path + "." + anyGetter.getName(),
+          "nothing would restore the entries of its @JsonAnyGetter; add a @JsonAnySetter");
+    }
+  }
+
+  private static boolean hasAnySetterParameter(Class<?> type) {
+    return Stream.<Executable>concat(
+            Stream.of(type.getDeclaredMethods()), Stream.of(type.getDeclaredConstructors()))
+        .flatMap(it -> Stream.of(it.getParameters()))
+        .anyMatch(it -> it.isAnnotationPresent(JsonAnySetter.class));
   }
 
   /** Jackson 2 ignores Jackson 3's annotations, and would use other names or formats. */
