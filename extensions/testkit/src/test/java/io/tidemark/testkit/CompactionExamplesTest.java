@@ -270,9 +270,39 @@ class CompactionExamplesTest {
     uncommitted.stop();
   }
 
+  record OldKey(int id) {}
+
+  record NewKey(int id, String region) {}
+
+  @Test
+  void a_table_fails_a_key_whose_tombstone_misses_the_record_from_before_a_field_was_added() {
+    TIDEMARK.createTopic("rekeyed", 3, COMPACT);
+    var before =
+        Producer.create(
+            ProducerSettings.create(tidemark, Serializer.json(OldKey.class), Serializer.string()));
+    var after =
+        Producer.create(
+            ProducerSettings.create(tidemark, Serializer.json(NewKey.class), Serializer.string()));
+    NewKey key = new NewKey(1, null);
+    await(before.send(new ProducerRecord<>("rekeyed", new OldKey(1), "address")));
+    await(after.send(new ProducerRecord<>("rekeyed", key, null)));
+    var settings =
+        ConsumerSettings.create(tidemark, Deserializer.json(NewKey.class), Deserializer.string());
+
+    try (var table = Table.of(settings, "rekeyed")) {
+      await(table.caughtUp());
+      String failure = assertThrows(IllegalStateException.class, () -> table.get(key)).getMessage();
+      assertTrue(failure.contains("different bytes"), failure);
+
+      await(before.send(new ProducerRecord<>("rekeyed", new OldKey(1), null)));
+      await(table.caughtUp());
+      assertEquals(Map.of(), table.snapshot());
+    }
+  }
+
   @Test
   void a_table_follows_added_partitions_and_a_topic_that_is_created_again() {
-    TIDEMARK.createTopic("stock", 1, COMPACT);
+    TIDEMARK.createTopic("stock", 1);
     try (var table = Table.of(reading, "stock")) {
       assertEquals(Map.of(), contentOf(table));
       await(tidemark.admin().createPartitions("stock", 2, List.of()));

@@ -37,6 +37,10 @@ import java.util.concurrent.CompletionStage;
  * writing a dead letter: a record with an unreadable key is ignored, while an unreadable value
  * removes its key from the table.
  *
+ * <p>A key fails in the same way if its tombstone misses an earlier record, because their keys are
+ * equal but have different bytes. That value would return when the tombstone expires. With {@code
+ * SKIP} or {@code DEAD_LETTER}, the table logs a warning and deletes the key.
+ *
  * <p>The whole table fails if it is not authorized to read the topic, or if the topic does not
  * exist within 30 seconds of the start. After a failure or {@link #stop}, reads fail with an {@link
  * IllegalStateException}, whose cause is the failure, if any.

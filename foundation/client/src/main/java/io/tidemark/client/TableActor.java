@@ -12,6 +12,7 @@ import io.tidemark.client.ReaderActor.FetchResult;
 import io.tidemark.client.internal.TopicDiscovery;
 import io.tidemark.client.internal.core.consumer.TableCore;
 import io.tidemark.client.internal.core.consumer.TableEffect;
+import io.tidemark.client.internal.core.consumer.TableRows.Row;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.TidemarkException;
 import io.tidemark.internal.dispatch.FailureCauses;
@@ -71,7 +72,7 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
   private final ConsumerSettings<K, V> settings;
   private final String topic;
   private final TableView<K, V> view;
-  private final TableCore<Object, Object> core = new TableCore<>();
+  private final TableCore<Object, Object> core = new TableCore<>(this::valueIfMissedByTombstone);
   private TableReaders<K, V> readers;
   private boolean hasFailed;
 
@@ -152,6 +153,14 @@ final class TableActor<K, V> extends AbstractBehavior<TableActor.Command> {
     } catch (CorruptRecordException e) {
       return onReadFailed(e);
     }
+  }
+
+  /** Fails a key that is not really deleted, unless the application has chosen to skip errors. */
+  private @Nullable Object valueIfMissedByTombstone(Row<Object, Object> missed) {
+    KeyFailure failure = new KeyFailure.MissedByTombstone(missed.partition(), missed.offset());
+    EscapingLogger.of(getContext().getLog(), unreadableLogThrottle)
+        .warn("A key is not erased: {}", failure.describe(topic));
+    return settings.badRecords() == ConsumerSettings.BadRecords.STOP ? failure : null;
   }
 
   private void logUnreadable(UnreadableRecord record) {

@@ -6,6 +6,7 @@ import io.tidemark.client.internal.KeyValueSerialization;
 import io.tidemark.client.internal.core.consumer.TableRows.Fetch;
 import io.tidemark.client.internal.core.consumer.TableRows.Log;
 import io.tidemark.client.internal.core.consumer.TableRows.Row;
+import io.tidemark.client.internal.core.producer.Partitioner;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.serialization.Deserializer;
@@ -147,7 +148,13 @@ final class TableReaders<K, V> {
         value = null;
       }
     }
-    return new Row<>(key, value, record.partition(), record.offset(), record.timestamp());
+    return new Row<>(
+        key,
+        Partitioner.murmur2(keyBytes),
+        value,
+        record.partition(),
+        record.offset(),
+        record.timestamp());
   }
 
   /** Returns a deserialized key or value, null if there is none, or an {@link UnreadableRecord}. */

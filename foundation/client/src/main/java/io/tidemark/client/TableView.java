@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * for the table to catch up with its topic.
  *
  * <p>Invariant: a read never reports a stored key as absent. It fails before the first load, and if
- * its result would include an {@link UnreadableRecord}.
+ * its result would include a {@link KeyFailure}.
  *
  * <p>This class is thread-safe. It completes futures while holding its lock, so callers must move
  * to another thread before they run application code.
@@ -56,8 +56,8 @@ final class TableView<K, V> {
   private final String topic;
 
   /**
-   * The application's keys and values, or the placeholders of {@link UnreadableRecord}. A wrapper
-   * type would cost memory for every key.
+   * The application's keys and values, or the placeholders of {@link KeyFailure}. A wrapper type
+   * would cost memory for every key.
    */
   private final Map<Object, Object> values = new ConcurrentHashMap<>();
 
@@ -106,13 +106,9 @@ final class TableView<K, V> {
   }
 
   private void requireReadable(@Nullable Object value) {
-    if (value instanceof UnreadableRecord record) {
-      throw unreadableException(record);
+    if (value instanceof KeyFailure keyFailure) {
+      throw keyFailure.toReadFailure(topic);
     }
-  }
-
-  private IllegalStateException unreadableException(UnreadableRecord record) {
-    return new IllegalStateException(record.describe(topic), record.toException(topic));
   }
 
   private IllegalStateException closedException() {
@@ -235,8 +231,8 @@ final class TableView<K, V> {
     } else if (isClosed) {
       demand.complete(Optional.empty());
     } else if (values.get(subscriber.pendingKeys.firstEntry().getKey())
-        instanceof UnreadableRecord record) {
-      demand.completeExceptionally(unreadableException(record));
+        instanceof KeyFailure keyFailure) {
+      demand.completeExceptionally(keyFailure.toReadFailure(topic));
     } else {
       demand.complete(Optional.of(pollChanges(subscriber)));
     }
@@ -250,7 +246,7 @@ final class TableView<K, V> {
     while (keys.hasNext() && changes.size() < MAX_CHANGES_PER_BATCH) {
       Object key = keys.next();
       Object value = values.get(key);
-      if (value instanceof UnreadableRecord) {
+      if (value instanceof KeyFailure) {
         break;
       }
       keys.remove();

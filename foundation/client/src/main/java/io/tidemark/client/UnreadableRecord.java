@@ -13,7 +13,8 @@ import java.nio.ByteBuffer;
  *
  * @param failureClass the name of the class of the exception that the deserializer threw
  */
-record UnreadableRecord(RecordPart part, int partition, long offset, String failureClass) {
+record UnreadableRecord(RecordPart part, int partition, long offset, String failureClass)
+    implements KeyFailure {
   /**
    * Takes the place of a key that cannot be deserialized. A later record with the same bytes as its
    * key, such as a tombstone, replaces the record.
@@ -25,8 +26,13 @@ record UnreadableRecord(RecordPart part, int partition, long offset, String fail
     return new SerializationException(part, topic, partition, offset, cause);
   }
 
-  /** Says which record cannot be read, and how to go on. */
-  String describe(String topic) {
+  @Override
+  public IllegalStateException toReadFailure(String topic) {
+    return new IllegalStateException(describe(topic), toException(topic));
+  }
+
+  @Override
+  public String describe(String topic) {
     String problem =
         part == RecordPart.KEY
             ? "key cannot be deserialized (%s). Write a tombstone with the same bytes as its key"

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,6 +59,18 @@ public final class TableCore<K, V> {
   private long missingSince = NONE;
   private long pausedUntil;
   private final Backoff reloadBackoffSeconds = new Backoff(1, 32);
+
+  private final Function<TableRows.Row<K, V>, @Nullable V> valueIfMissed;
+
+  /**
+   * Creates the core of a table that has not loaded yet.
+   *
+   * @param valueIfMissed returns the value of a key whose tombstone has missed the given record,
+   *     because their keys have different bytes
+   */
+  public TableCore(Function<TableRows.Row<K, V>, @Nullable V> valueIfMissed) {
+    this.valueIfMissed = valueIfMissed;
+  }
 
   /**
    * Advances the clock, and looks up the topic to discover added partitions. Call this method at
@@ -122,7 +135,7 @@ public final class TableCore<K, V> {
     }
     topicId = newTopicId;
     if (rows == null) {
-      rows = new TableRows<>();
+      rows = new TableRows<>(valueIfMissed);
     }
     while (rows.partitionCount() < partitionCount) {
       effects.add(new TableEffect.Read<>(newTopicId, rows.partitionCount()));

@@ -6,6 +6,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -16,14 +17,21 @@ import org.jspecify.annotations.Nullable;
  * <p>A long-running table should have the same contents as a newly loaded one. This class therefore
  * removes a record when a fetch response shows that the log start offset has passed the record, and
  * a tombstone when compaction has removed it.
+ *
+ * <p>The log identifies a key by its bytes, and the table by {@code equals}. They disagree if a key
+ * has several encodings, as after a field was added to its class. A tombstone then deletes only one
+ * encoding, and a table that starts after the tombstone has expired finds the other. Such a key
+ * therefore gets a special value instead of being deleted.
  */
 public final class TableRows<K, V> {
   /**
    * A deserialized record with its position in the topic.
    *
+   * @param keyHash a hash of the key's bytes
    * @param value null for a tombstone
    */
-  public record Row<K, V>(K key, @Nullable V value, int partition, long offset, long timestamp) {
+  public record Row<K, V>(
+      K key, int keyHash, @Nullable V value, int partition, long offset, long timestamp) {
     /**
      * Returns whether this newly read record supersedes another of the same key. After partitions
      * are added, a key can occur in several partitions, which have no common order. Comparing
@@ -72,8 +80,25 @@ public final class TableRows<K, V> {
     private long minCompactedEnd = Long.MAX_VALUE;
   }
 
+  /** Bounds the memory if a deserializer returns equal keys for any number of encodings. */
+  private static final int MAX_OTHER_ENCODINGS = 8;
+
   private final Map<K, Row<K, V>> rows = new HashMap<>();
+
+  /** The superseded values that compaction keeps, because their keys have other bytes. */
+  private final Map<K, List<Row<K, V>>> otherEncodings = new HashMap<>();
+
   private final List<Progress> partitions = new ArrayList<>();
+  private final Function<Row<K, V>, @Nullable V> valueIfMissed;
+
+  /**
+   * Creates an empty table.
+   *
+   * @param valueIfMissed returns the value of a key whose tombstone has missed the given record
+   */
+  TableRows(Function<Row<K, V>, @Nullable V> valueIfMissed) {
+    this.valueIfMissed = valueIfMissed;
+  }
 
   int partitionCount() {
     return partitions.size();
@@ -104,9 +129,7 @@ public final class TableRows<K, V> {
     Map<K, V> changes = new LinkedHashMap<>();
     for (Row<K, V> row : fetch.rows()) {
       progress.minCompactedEnd = Math.min(progress.minCompactedEnd, compactedEnd);
-      if (rows.merge(row.key(), row, (old, it) -> it.replaces(old) ? it : old) == row) {
-        changes.put(row.key(), row.value());
-      }
+      add(row, changes);
     }
     boolean hasShrunk =
         log.startOffset() > progress.startOffset
@@ -121,6 +144,35 @@ public final class TableRows<K, V> {
     return changes;
   }
 
+  private void add(Row<K, V> row, Map<K, V> changes) {
+    Row<K, V> old = rows.get(row.key());
+    boolean isLatest = old == null || row.replaces(old);
+    boolean hasOtherBytes = old != null && old.keyHash() != row.keyHash();
+    if (isLatest) {
+      rows.put(row.key(), row);
+    }
+    if (old != null && hasOtherBytes) {
+      List<Row<K, V>> others = otherEncodings.computeIfAbsent(row.key(), _ -> new ArrayList<>(1));
+      others.removeIf(other -> other.keyHash() == row.keyHash());
+      Row<K, V> superseded = isLatest ? old : row;
+      if (superseded.value() != null && others.size() < MAX_OTHER_ENCODINGS) {
+        others.add(superseded);
+      }
+      otherEncodings.remove(row.key(), List.of());
+    }
+    if (isLatest) {
+      changes.put(row.key(), valueOf(row));
+    } else if (old != null && hasOtherBytes && old.value() == null) {
+      changes.put(row.key(), valueOf(old));
+    }
+  }
+
+  /** Returns the value of a key with this latest record, or null if the key is deleted. */
+  private @Nullable V valueOf(Row<K, V> latest) {
+    List<Row<K, V>> missed = latest.value() == null ? otherEncodings.get(latest.key()) : null;
+    return missed == null ? latest.value() : valueIfMissed.apply(missed.getFirst());
+  }
+
   /**
    * Drops the rows that retention has deleted and the tombstones that compaction has removed. The
    * keys that retention has deleted are added to {@code changes}.
@@ -129,13 +181,36 @@ public final class TableRows<K, V> {
     for (Iterator<Row<K, V>> iterator = rows.values().iterator(); iterator.hasNext(); ) {
       Row<K, V> row = iterator.next();
       Progress progress = partitions.get(row.partition());
-      if (row.offset() < progress.startOffset) {
+      List<Row<K, V>> others = otherEncodings.get(row.key());
+      if (others != null && dropExpiredEncodings(row, others, changes)) {
+        continue;
+      }
+      if (isExpired(row)) {
         iterator.remove();
+        otherEncodings.remove(row.key());
         changes.put(row.key(), null);
       } else if (row.value() == null && row.offset() < progress.tombstonesRemovedBelow) {
         iterator.remove();
       }
     }
+  }
+
+  /**
+   * Drops a key's other encodings that retention has deleted. Returns whether the latest record is
+   * a tombstone that still misses one.
+   */
+  private boolean dropExpiredEncodings(
+      Row<K, V> latest, List<Row<K, V>> others, Map<K, V> changes) {
+    boolean hasChanged = others.removeIf(this::isExpired);
+    otherEncodings.remove(latest.key(), List.of());
+    if (hasChanged && latest.value() == null) {
+      changes.put(latest.key(), valueOf(latest));
+    }
+    return latest.value() == null && !others.isEmpty();
+  }
+
+  private boolean isExpired(Row<K, V> row) {
+    return row.offset() < partitions.get(row.partition()).startOffset;
   }
 
   /**
@@ -150,7 +225,7 @@ public final class TableRows<K, V> {
   /** Returns a copy of each key's latest value, without the deleted keys. */
   Map<K, V> values() {
     Map<K, V> values = new HashMap<>();
-    rows.forEach((key, row) -> values.compute(key, (same, none) -> row.value()));
+    rows.forEach((key, row) -> values.compute(key, (same, none) -> valueOf(row)));
     return values;
   }
 

@@ -24,12 +24,14 @@ class TableCoreTest {
   private static final UUID TOPIC = new UUID(1, 1);
   private static final Log UNCOMPACTED = logStartingAt(0);
 
-  private final TableCore<String, String> core = new TableCore<>();
+  private final TableCore<String, String> core = new TableCore<>(TableCoreTest::missed);
 
   private static Fetch<String, String> record(long offset, String key, String value, Log log) {
     return new Fetch<>(
         0,
-        List.of(new Row<>(key, value, /* partition= */ 0, offset, /* timestamp= */ 0)),
+        List.of(
+            new Row<>(
+                key, /* keyHash= */ 0, value, /* partition= */ 0, offset, /* timestamp= */ 0)),
         offset + 1,
         log);
   }
@@ -137,7 +139,13 @@ class TableCoreTest {
         new Fetch<>(
             1,
             List.of(
-                new Row<>("a", "old", /* partition= */ 1, /* offset= */ 0, /* timestamp= */ 100)),
+                new Row<>(
+                    "a",
+                    /* keyHash= */ 0,
+                    "old",
+                    /* partition= */ 1,
+                    /* offset= */ 0,
+                    /* timestamp= */ 100)),
             1,
             UNCOMPACTED);
     var deleted =
@@ -145,11 +153,16 @@ class TableCoreTest {
             0,
             List.of(
                 new Row<>(
-                    "a", (String) null, /* partition= */ 0, /* offset= */ 0, /* timestamp= */ 200)),
+                    "a",
+                    /* keyHash= */ 0,
+                    (String) null,
+                    /* partition= */ 0,
+                    /* offset= */ 0,
+                    /* timestamp= */ 200)),
             1,
             UNCOMPACTED);
     for (var order : List.of(List.of(old, deleted), List.of(deleted, old))) {
-      TableRows<String, String> rows = new TableRows<>();
+      TableRows<String, String> rows = new TableRows<>(TableCoreTest::missed);
       rows.addPartition();
       rows.addPartition();
       order.forEach(rows::apply);
@@ -159,7 +172,7 @@ class TableCoreTest {
 
   @Test
   void a_tombstone_takes_no_memory_after_the_log_has_dropped_it() {
-    TableRows<String, String> rows = new TableRows<>();
+    TableRows<String, String> rows = new TableRows<>(TableCoreTest::missed);
     rows.addPartition();
     rows.apply(record(0, "a", null, UNCOMPACTED));
     rows.apply(record(1, "b", null, logCompactedTo(1, /* tombstonesRemovedBelow= */ 1)));
@@ -181,7 +194,7 @@ class TableCoreTest {
 
   @Test
   void a_missing_topic_fails_the_table_after_30_seconds_only_if_the_topic_was_never_found() {
-    TableCore<String, String> typo = new TableCore<>();
+    TableCore<String, String> typo = new TableCore<>(TableCoreTest::missed);
     beginLoad(0);
     for (int second = 0; second <= 30; second++) {
       typo.handleTick();
@@ -190,5 +203,57 @@ class TableCoreTest {
           second < 30 ? List.of() : List.of(new NoSuchTopic<>()), typo.handleMetadata(null, 0));
       assertEquals(List.of(), core.handleMetadata(null, 0));
     }
+  }
+
+  private static String missed(Row<String, String> record) {
+    return "missed " + record.value();
+  }
+
+  /** Returns a record of the key "a", whose timestamp is its offset. */
+  private static Fetch<String, String> encoded(
+      int keyHash, String value, int partition, long offset) {
+    var row = new Row<>("a", keyHash, value, partition, offset, /* timestamp= */ offset);
+    return new Fetch<>(partition, List.of(row), offset + 1, UNCOMPACTED);
+  }
+
+  private static TableRows<String, String> twoPartitions() {
+    TableRows<String, String> rows = new TableRows<>(TableCoreTest::missed);
+    rows.addPartition();
+    rows.addPartition();
+    return rows;
+  }
+
+  @Test
+  void a_tombstone_with_other_key_bytes_fails_its_key_until_the_old_bytes_are_deleted() {
+    TableRows<String, String> rows = twoPartitions();
+    rows.apply(encoded(1, "old", 0, 0));
+
+    assertEquals(Map.of("a", "new"), rows.apply(encoded(2, "new", 1, 1)));
+    assertEquals(Map.of("a", "missed old"), rows.apply(encoded(2, null, 1, 2)));
+    assertEquals(Map.of("a", "again"), rows.apply(encoded(2, "again", 1, 3)));
+    assertEquals(Map.of("a", "missed old"), rows.apply(encoded(2, null, 1, 4)));
+    rows.apply(new Fetch<>(1, List.of(), 5, logCompactedTo(5, /* tombstonesRemovedBelow= */ 5)));
+    assertEquals(Map.of("a", "missed old"), rows.values());
+    assertEquals(singletonMap("a", null), rows.apply(encoded(1, null, 0, 5)));
+  }
+
+  @Test
+  void a_missed_record_is_noticed_if_it_is_read_last_and_forgotten_when_retention_deletes_it() {
+    TableRows<String, String> rows = twoPartitions();
+    rows.apply(encoded(2, null, 1, 1));
+
+    assertEquals(Map.of("a", "missed old"), rows.apply(encoded(1, "old", 0, 0)));
+    assertEquals(
+        singletonMap("a", null), rows.apply(new Fetch<>(0, List.of(), 1, logStartingAt(1))));
+  }
+
+  @Test
+  void a_key_whose_old_bytes_are_deleted_first_moves_to_its_new_bytes_without_a_failure() {
+    TableRows<String, String> rows = twoPartitions();
+    rows.apply(encoded(1, "old", 0, 0));
+    rows.apply(encoded(1, null, 0, 1));
+
+    assertEquals(Map.of("a", "new"), rows.apply(encoded(2, "new", 1, 2)));
+    assertEquals(singletonMap("a", null), rows.apply(encoded(2, null, 1, 3)));
   }
 }
