@@ -1,6 +1,5 @@
 package io.tidemark.client;
 
-
 import io.tidemark.client.ConsumerSettings.OffsetReset;
 import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.internal.consumer.StartTimeFilter;

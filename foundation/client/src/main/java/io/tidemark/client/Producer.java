@@ -143,9 +143,9 @@ public final class Producer<K, V> {
   }
 
   /**
-   * Sends a record, and completes when it is acknowledged according to the acks setting. Fails
-   * with {@link BufferExhaustedException} instead of waiting when the buffer is full. The caller may then
-   * send more slowly and try this record again.
+   * Sends a record, and completes when it is acknowledged according to the acks setting. Fails with
+   * {@link BufferExhaustedException} instead of waiting when the buffer is full. The caller may
+   * then send more slowly and try this record again.
    */
   public CompletionStage<RecordMetadata> send(ProducerRecord<K, V> record) {
     PendingSend result = sender.newPendingSend(null);

@@ -3,10 +3,10 @@ package io.tidemark.client;
 import akka.Done;
 import akka.actor.typed.ActorRef;
 import io.tidemark.client.internal.KeyValueSerialization;
+import io.tidemark.client.internal.core.producer.BufferShares;
 import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.core.producer.SendQueueItem;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
-import io.tidemark.client.internal.core.producer.BufferShares;
 import io.tidemark.client.internal.producer.SendQueue;
 import io.tidemark.client.internal.producer.TopicDestinations;
 import io.tidemark.common.ErrorCode;
@@ -159,14 +159,14 @@ final class RecordSender<K, V> {
             : memory.reserve(
                 outgoing.bytes, () -> destinations.destinationOf(outgoing, /* canWait= */ true));
     reserved.thenAccept(
-            account -> {
-              RuntimeException rejection = enqueue(record, outgoing, account, writer, transaction);
-              if (rejection == null) {
-                result.complete(pendingSend);
-              } else {
-                result.completeExceptionally(rejection);
-              }
-            });
+        account -> {
+          RuntimeException rejection = enqueue(record, outgoing, account, writer, transaction);
+          if (rejection == null) {
+            result.complete(pendingSend);
+          } else {
+            result.completeExceptionally(rejection);
+          }
+        });
     return result;
   }
 

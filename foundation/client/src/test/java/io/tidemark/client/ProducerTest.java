@@ -407,7 +407,8 @@ class ProducerTest {
     }
 
     // A send is rejected while the missing topics are still being looked up.
-    await(() -> assertEquals(0, producer.send(record(LARGE)).toCompletableFuture().join().offset()));
+    await(
+        () -> assertEquals(0, producer.send(record(LARGE)).toCompletableFuture().join().offset()));
 
     assertThat(missing).anyMatch(it -> !it.isDone()).anyMatch(CompletableFuture::isDone);
     missing.stream()
