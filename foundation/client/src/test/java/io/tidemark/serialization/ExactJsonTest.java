@@ -513,10 +513,10 @@ class ExactJsonTest {
   }
 
   static final class Converting {
-    transient Set<String> tags = new HashSet<>();
+    transient Set<String> words = new HashSet<>();
 
     public List<String> getTags() {
-      return List.copyOf(tags);
+      return List.copyOf(words);
     }
   }
 
