@@ -111,7 +111,8 @@ class AdministrationTest {
     get(admin.electPreferredLeader("again", 0));
     List<String> read = new CopyOnWriteArrayList<>();
     Consumer.plainSource(
-            ConsumerSettings.create(KIT.client(), Deserializer.string(), Deserializer.string()),
+            ConsumerSettings.create(KIT.client(), Deserializer.string(), Deserializer.string())
+                .withOffsetReset(ConsumerSettings.OffsetReset.EARLIEST),
             Subscriptions.assignmentFromEarliest(new TopicPartition("again", 0)))
         .runForeach(it -> read.add(it.value()), KIT.system());
     get(producer.send(new ProducerRecord<>("again", 0, "key", "old")));
