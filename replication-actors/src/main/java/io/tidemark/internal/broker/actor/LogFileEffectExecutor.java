@@ -48,7 +48,6 @@ final class LogFileEffectExecutor {
   private final LocalReplicas localReplicas;
   private final ActorContext<BrokerMessage> context;
   private final Function<PartitionId, String> partitionNames;
-  private final PeerConnections peers;
 
   /** The ranges being read for other brokers. Only the actor adds to this set. */
   private final Set<BrokerEffect.SupplyRange> rangeReads = ConcurrentHashMap.newKeySet();
@@ -87,7 +86,6 @@ final class LogFileEffectExecutor {
     this.disk = disk;
     this.localReplicas = localReplicas;
     this.context = context;
-    this.peers = PeerConnections.get(context.getSystem());
   }
 
   void execute(BrokerEffect.LogFileEffect effect) {
@@ -107,15 +105,16 @@ final class LogFileEffectExecutor {
                       null));
       case BrokerEffect.FetchRange fetch -> {
         MissingRange range = fetch.range();
-        peers.tell(
-            fetch.from().address(),
-            new BrokerMessage.FetchRange(
-                partition,
-                self,
-                range.fromOffset(),
-                range.untilOffset(),
-                range.epoch(),
-                range.isCompacted()));
+        PeerConnections.get(context.getSystem())
+            .tell(
+                fetch.from().address(),
+                new BrokerMessage.FetchRange(
+                    partition,
+                    self,
+                    range.fromOffset(),
+                    range.untilOffset(),
+                    range.epoch(),
+                    range.isCompacted()));
       }
       case BrokerEffect.SupplyRange supply -> serveRange(supply);
       case BrokerEffect.QuarantineLog _ ->
@@ -162,14 +161,15 @@ final class LogFileEffectExecutor {
             (batches, failure) -> {
               rangeReads.remove(supply);
               if (failure == null) {
-                peers.tell(
-                    supply.to().address(),
-                    new BrokerMessage.RangeFetched(
-                        partition,
-                        self,
-                        supply.range().fromOffset(),
-                        batches,
-                        disk.mayHaveCompacted(partition, supply.range())));
+                PeerConnections.get(context.getSystem())
+                    .tell(
+                        supply.to().address(),
+                        new BrokerMessage.RangeFetched(
+                            partition,
+                            self,
+                            supply.range().fromOffset(),
+                            batches,
+                            disk.mayHaveCompacted(partition, supply.range())));
               } else {
                 LOG.warn(
                     "Cannot read {} of {} for broker {}, which asks again: {}",
