@@ -140,6 +140,8 @@ public final class StoredLogs {
         .replaceAll("[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", new UUID(0, 0).toString())
         .replaceAll("-[0-9a-f]{8}\\.seg", ".seg")
         .replaceAll("20[2-9][4-9]-\\d\\d-\\d\\dT[0-9:.]+Z", "TIME")
+        // The retention timeline has a second range if the two appends were 50 ms apart.
+        .replaceAll("TIME, (456|480) bytes", "TIME, SIZE bytes")
         .replaceAll("in [0-9.]+ s \\(\\d+ MB/s\\)", "in SECONDS");
   }
 }

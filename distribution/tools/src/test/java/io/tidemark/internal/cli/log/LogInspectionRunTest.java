@@ -139,7 +139,7 @@ sequence numbers      offsets                epoch    entries snapshots        b
 """
 
 persistence id "orders-0@1"
-snapshot 4 at TIME, 456 bytes, serializer 7216001 manifest "S"
+snapshot 4 at TIME, SIZE bytes, serializer 7216001 manifest "S"
 1 at TIME in 0000000000000000001.seg:64 leader-epoch-started epoch 0 startOffset 0, 18 bytes
 2 at TIME in 0000000000000000001.seg:176 batches-appended highWatermark 0, 122 bytes
   batch offsets 0..1 epoch 0 producer 9/1 sequence 5..6 records 2 bytes 100 codec none crc ok
