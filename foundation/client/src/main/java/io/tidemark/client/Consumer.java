@@ -7,7 +7,7 @@ import akka.japi.Pair;
 import akka.stream.BoundedSourceQueue;
 import akka.stream.RestartSettings;
 import akka.stream.javadsl.Source;
-import io.tidemark.client.ConsumerActor.CommitMode;
+import io.tidemark.client.ConsumerSetup.CommitMode;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.consumer.ConsumerRestarts;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
@@ -244,8 +244,7 @@ public final class Consumer {
             .spawn(
                 ActorFailurePolicy.OWNER_DECIDES.supervise(
                     ConsumerActor.create(
-                        new ConsumerActor.Setup(
-                            settings, subscription, commitMode, queue, terminated))));
+                        new ConsumerSetup(settings, subscription, commitMode, queue, terminated))));
 
     actor.whenComplete(
         (ref, failure) -> {

@@ -14,7 +14,7 @@ import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
 import akka.stream.AbruptStageTerminationException;
-import akka.stream.BoundedSourceQueue;
+import io.tidemark.client.ConsumerSetup.CommitMode;
 import io.tidemark.client.internal.ClientShutdown;
 import io.tidemark.client.internal.TopicDiscovery;
 import io.tidemark.client.internal.consumer.ActiveCommitterCount;
@@ -69,13 +69,6 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
       BooleanSupplier isStopped, CommittedOffset offset, CompletableFuture<Done> result)
       implements Command {}
 
-  /** Says who commits the consumer's offsets. */
-  enum CommitMode {
-    NONE,
-    BY_APPLICATION,
-    BY_TRANSACTIONS
-  }
-
   /**
    * Reports the outcome of a transaction that contained offsets of this consumer.
    *
@@ -125,20 +118,6 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private record ListenerCompleted(Runnable next, @Nullable Throwable failure)
       implements Command, DeadLetterSuppression {}
 
-  /**
-   * The settings of a consumer, and its connections to its stream.
-   *
-   * @param commitMode who commits offsets
-   * @param feeds receives the partitions to read
-   * @param terminated completes when the actor stops
-   */
-  record Setup(
-      ConsumerSettings<?, ?> settings,
-      Subscription subscription,
-      CommitMode commitMode,
-      BoundedSourceQueue<PartitionFeed> feeds,
-      CompletableFuture<Done> terminated) {}
-
   /** Turns the requests of committable offsets and transactions into messages to this actor. */
   record Mailbox(ActorRef<Command> actor, ActiveCommitterCount committers)
       implements ConsumerHandle.Receiver {
@@ -174,7 +153,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   /** A third of the shortest {@code offsets-retention}. */
   private static final Duration KEEP_OFFSETS_INTERVAL = Duration.ofSeconds(20);
 
-  private final Setup setup;
+  private final ConsumerSetup setup;
   private final GroupMemberCore member;
   private final Executor listenerExecutor;
   private final TopicDiscovery topicDiscovery;
@@ -219,7 +198,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private long committerSeenAt;
 
   private ConsumerActor(
-      ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
+      ActorContext<Command> context, TimerScheduler<Command> timers, ConsumerSetup setup) {
     super(context);
     context.setLoggerName(ConsumerActor.class);
     this.setup = setup;
@@ -258,7 +237,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     }
   }
 
-  static Behavior<Command> create(Setup setup) {
+  static Behavior<Command> create(ConsumerSetup setup) {
     return Behaviors.setup(
         context -> Behaviors.withTimers(timers -> new ConsumerActor(context, timers, setup)));
   }

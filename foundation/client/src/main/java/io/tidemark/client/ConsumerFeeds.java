@@ -3,7 +3,7 @@ package io.tidemark.client;
 import static java.util.Objects.requireNonNull;
 
 import akka.stream.QueueOfferResult;
-import io.tidemark.client.ConsumerActor.CommitMode;
+import io.tidemark.client.ConsumerSetup.CommitMode;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
@@ -28,7 +28,7 @@ import org.slf4j.Logger;
 final class ConsumerFeeds {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
 
-  private final ConsumerActor.Setup setup;
+  private final ConsumerSetup setup;
   private final InitialGroupOffsets initialOffsets;
   private final Supplier<ConsumerHandle> createHandle;
 
@@ -43,7 +43,7 @@ final class ConsumerFeeds {
 
   /** Passes the feeds of manually assigned partitions to the stream at once. */
   ConsumerFeeds(
-      ConsumerActor.Setup setup,
+      ConsumerSetup setup,
       InitialGroupOffsets initialOffsets,
       Supplier<ConsumerHandle> createHandle) {
     this.setup = setup;
@@ -125,7 +125,7 @@ final class ConsumerFeeds {
         partition,
         topicId,
         start,
-        new PartitionFeed.ConsumerContext(
+        new ConsumerContext(
             setup.settings(),
             handle,
             initialOffsets,

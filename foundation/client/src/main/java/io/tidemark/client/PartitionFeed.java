@@ -69,21 +69,6 @@ final class PartitionFeed {
     }
   }
 
-  /**
-   * What all feeds of one consumer share.
-   *
-   * @param consumer commits offsets, or is null for a feed that belongs to no consumer stream
-   * @param isManuallyAssigned whether the consumer's partitions were assigned manually rather than
-   *     by a group
-   * @param commitsOffsets whether the consumer commits offsets
-   */
-  record ConsumerContext(
-      ConsumerSettings<?, ?> settings,
-      @Nullable ConsumerHandle consumer,
-      InitialGroupOffsets initialOffsets,
-      boolean isManuallyAssigned,
-      boolean commitsOffsets) {}
-
   private final TopicPartition partition;
   private final TidemarkClient client;
   private final ConsumerSettings<?, ?> settings;

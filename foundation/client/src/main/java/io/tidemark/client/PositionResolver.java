@@ -84,7 +84,7 @@ final class PositionResolver {
       TopicPartition partition,
       @Nullable UUID topicId,
       StartPosition startPosition,
-      PartitionFeed.ConsumerContext context,
+      ConsumerContext context,
       EmittedPosition emitted) {
     this.partition = partition;
     UUID storedTopicId =

@@ -107,7 +107,7 @@ public final class Transactional {
     return Consumer.partitionFeeds(
             settings.withIsolationLevel(IsolationLevel.READ_COMMITTED),
             subscription,
-            ConsumerActor.CommitMode.BY_TRANSACTIONS)
+            ConsumerSetup.CommitMode.BY_TRANSACTIONS)
         .flatMapMerge(Consumer.MAX_PARTITIONS, PartitionFeed::source)
         .via(
             new DeserializeStage<>(

@@ -36,7 +36,7 @@ class DeserializeStageTest {
         PARTITION,
         ID.topicId(),
         new StartPosition.Earliest(),
-        new PartitionFeed.ConsumerContext(
+        new ConsumerContext(
             settings,
             new ConsumerHandle(null, new CompletableFuture<>(), settings, null),
             new InitialGroupOffsets(settings, List.of()),

@@ -2,8 +2,9 @@ package io.tidemark.internal.storage.log;
 
 import io.tidemark.internal.text.EscapingLogger;
 import java.io.IOException;
-import java.util.LinkedHashSet;
-import java.util.SequencedSet;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -18,14 +19,25 @@ final class NewSegmentRecorder {
   /** Each checkpoint takes several flushes, and thousands of logs can begin a file at once. */
   private static final int MAX_CHECKPOINTS_PER_ROUND = 5;
 
-  private final SequencedSet<SegmentLog> waiting = new LinkedHashSet<>();
-
-  synchronized void add(SegmentLog log) {
-    waiting.add(log);
+  /** Writes a log's checkpoint if its last segment is new, and returns whether it did. */
+  interface Checkpointer {
+    boolean checkpointIfSegmentIsNew() throws IOException;
   }
 
-  private synchronized @Nullable SegmentLog poll() {
-    return waiting.isEmpty() ? null : waiting.removeFirst();
+  /** The waiting logs by their persistence IDs, in the order of their arrival. */
+  private final SequencedMap<String, Checkpointer> waiting = new LinkedHashMap<>();
+
+  synchronized void add(String persistenceId, Checkpointer log) {
+    waiting.put(persistenceId, log);
+  }
+
+  /** A log that was opened under the same ID meanwhile keeps its place. */
+  private synchronized void retry(Map.Entry<String, Checkpointer> log) {
+    waiting.putIfAbsent(log.getKey(), log.getValue());
+  }
+
+  private synchronized Map.@Nullable Entry<String, Checkpointer> poll() {
+    return waiting.pollFirstEntry();
   }
 
   /**
@@ -34,17 +46,17 @@ final class NewSegmentRecorder {
   void recordSome() {
     int written = 0;
     while (written < MAX_CHECKPOINTS_PER_ROUND) {
-      SegmentLog log = poll();
+      Map.Entry<String, Checkpointer> log = poll();
       if (log == null) {
         return;
       }
       try {
-        if (log.checkpointIfSegmentIsNew()) {
+        if (log.getValue().checkpointIfSegmentIsNew()) {
           written++;
         }
       } catch (IOException | RuntimeException e) {
-        LOG.debug("Cannot write the checkpoint of [{}]; retrying", log.persistenceId, e);
-        add(log);
+        LOG.debug("Cannot write the checkpoint of [{}]; retrying", log.getKey(), e);
+        retry(log);
         return;
       }
     }

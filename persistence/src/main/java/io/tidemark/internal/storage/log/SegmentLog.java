@@ -110,7 +110,7 @@ public final class SegmentLog {
     if (files.segments() == null || failure.needsRepair()) {
       files.open(logEnd, checkpoints::initialize);
       // The previous process may have crashed before it could record its newest segment.
-      context.newSegments().add(this);
+      context.newSegments().add(persistenceId, this::checkpointIfSegmentIsNew);
       for (boolean more = true; more; ) {
         more = removeDeletedSegment();
       }
@@ -203,7 +203,7 @@ public final class SegmentLog {
       long position = segment.append(entries, preallocate);
       segment.index.add(entries, position);
       if (position == SegmentHeader.SIZE) {
-        context.newSegments().add(this);
+        context.newSegments().add(persistenceId, this::checkpointIfSegmentIsNew);
       }
       UnflushedWrite appended =
           new UnflushedWrite(this, segment, position, entries, write.lastSequenceNr());
