@@ -108,11 +108,14 @@ public final class ReplicaCore {
    * What a replica shares with the other replicas of its node.
    *
    * @param throttle limits how fast the node's replicas catch up, restore and compact
+   * @param compactionWakeUp sends this replica a {@link ReplicaInput.CheckCompaction}. Another
+   *     replica calls it when it passes on the node's permit to compact
    * @param diskSpace returns the node's last measurement, and does no I/O
    * @param uploadsFactory null if the node has no object store
    */
   public record NodeResources(
       ReplicationThrottle throttle,
+      Runnable compactionWakeUp,
       Supplier<ReplicaInput.DiskSpace> diskSpace,
       Uploads.@Nullable Factory uploadsFactory) {}
 
@@ -128,7 +131,9 @@ public final class ReplicaCore {
     this.partition = partition;
     this.settings = settings;
     this.node = node;
-    this.maintenance = new ReplicaMaintenance(settings, node.throttle(), node.uploadsFactory());
+    this.maintenance =
+        new ReplicaMaintenance(
+            settings, node.throttle(), node.compactionWakeUp(), node.uploadsFactory());
   }
 
   /**

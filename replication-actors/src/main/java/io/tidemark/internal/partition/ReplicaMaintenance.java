@@ -38,6 +38,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaMaintenance {
   private final ReplicaSettings settings;
   private final ReplicationThrottle throttle;
+  private final Runnable compactionWakeUp;
 
   /** Null if the node has no object store, so that compaction need not wait for uploads. */
   private final Uploads.@Nullable Factory uploadsFactory;
@@ -59,15 +60,19 @@ final class ReplicaMaintenance {
   ReplicaMaintenance(
       ReplicaSettings settings,
       ReplicationThrottle throttle,
+      Runnable compactionWakeUp,
       Uploads.@Nullable Factory uploadsFactory) {
     this.settings = settings;
     this.throttle = throttle;
+    this.compactionWakeUp = compactionWakeUp;
     this.uploadsFactory = uploadsFactory;
   }
 
   void handleLogRecovered(LogWriter writer, ReplicaStep step) {
     erasure = new ErasureSchedule(writer, settings.retentionCheckMs(), step.now());
-    compactor = new ReplicaCompactor(writer, throttle.compaction(), settings.retentionCheckMs());
+    compactor =
+        new ReplicaCompactor(
+            writer, throttle.compaction(), compactionWakeUp, settings.retentionCheckMs());
   }
 
   void handleViewChange(PartitionView newView) {

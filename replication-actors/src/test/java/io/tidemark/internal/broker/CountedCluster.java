@@ -296,7 +296,10 @@ final class CountedCluster {
       this.partition = partition;
       var resources =
           new ReplicaCore.NodeResources(
-              node.throttle, () -> ReplicaInput.DiskSpace.UNLIMITED, /* uploadsFactory= */ null);
+              node.throttle,
+              /* compactionWakeUp= */ () -> {},
+              () -> ReplicaInput.DiskSpace.UNLIMITED,
+              /* uploadsFactory= */ null);
       this.core = new ReplicaCore(node.id, partition, ReplicaSettings.DEFAULT, resources);
       LogState log = node.logs.computeIfAbsent(partition, it -> LogState.EMPTY);
       node.useDisk(

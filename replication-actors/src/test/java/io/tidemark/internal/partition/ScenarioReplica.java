@@ -48,13 +48,18 @@ public final class ScenarioReplica {
 
   private int batchEpoch;
 
+  /** Whether the node's permit to compact has passed to this replica, which has not reacted yet. */
+  public boolean isWokenForCompaction;
+
   public ScenarioReplica(int id) {
     this.id = id;
     this.brokerEpoch = 10L * id;
   }
 
   public void newCore(PartitionId partition, ReplicaSettings settings) {
-    var resources = new ReplicaCore.NodeResources(throttle, () -> diskSpace, uploads);
+    var resources =
+        new ReplicaCore.NodeResources(
+            throttle, () -> isWokenForCompaction = true, () -> diskSpace, uploads);
     core = new ReplicaCore(id, partition, settings, resources);
     up = true;
     runningCompaction = null;

@@ -380,9 +380,7 @@ public final class ReplicaScenario {
     } else if (effect instanceof ReplicaEffect.CheckRetention) {
       input(replica.id, new ReplicaInput.CheckRetention(NANOSECONDS.toMillis(now), false));
     } else if (effect instanceof ReplicaEffect.CheckCompaction) {
-      input(
-          replica.id,
-          new ReplicaInput.CheckCompaction(wallClockMs(), replica.diskSpace, new UUID(1, 2)));
+      checkCompaction(replica);
     } else if (effect instanceof ReplicaEffect.RunCompactionStep compact) {
       replica.runningCompaction = compact.compactor();
     } else if (effect instanceof ReplicaEffect.Report report) {
@@ -390,6 +388,13 @@ public final class ReplicaScenario {
         replica.warnings.add(report.message());
       }
     }
+  }
+
+  private void checkCompaction(ScenarioReplica replica) {
+    replica.isWokenForCompaction = false;
+    input(
+        replica.id,
+        new ReplicaInput.CheckCompaction(wallClockMs(), replica.diskSpace, new UUID(1, 2)));
   }
 
   private static ReplicaInput requestInput(
@@ -437,6 +442,10 @@ public final class ReplicaScenario {
       for (ScenarioReplica replica : replicas.values()) {
         if (replica.up && replica.disk.isWriting() && !disksPaused) {
           completeWrite(replica.id);
+          busy = true;
+        }
+        if (replica.up && replica.isWokenForCompaction) {
+          checkCompaction(replica);
           busy = true;
         }
         if (replica.up && replica.runningCompaction != null && !compactionPaused) {

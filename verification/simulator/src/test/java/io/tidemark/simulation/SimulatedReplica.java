@@ -84,7 +84,8 @@ public final class SimulatedReplica {
     this.lookups = new SimulatedDiskReads(node, () -> !stopped);
     this.archive = new SimulatedArchiver(this);
     var resources =
-        new ReplicaCore.NodeResources(broker.throttle(), () -> node.space, sim.archive.uploads());
+        new ReplicaCore.NodeResources(
+            broker.throttle(), compactor::check, () -> node.space, sim.archive.uploads());
     this.core = new ReplicaCore(node.id, partition, sim.topology.replication(), resources);
     this.timer = new CoreTimer(node, partition, () -> handle(new ReplicaInput.TimePassed()));
   }

@@ -182,8 +182,13 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
             node.storage(),
             persistenceId(partition, node.self()),
             context.messageAdapter(PartitionLog.Notice.class, WrappedLogNotice::new));
+    ActorRef<ReplicaMessage> self = context.getSelf();
     var resources =
-        new ReplicaCore.NodeResources(node.throttle(), log::diskSpace, node.backups().uploads());
+        new ReplicaCore.NodeResources(
+            node.throttle(),
+            () -> self.tell(new LogMaintenance.CheckCompaction()),
+            log::diskSpace,
+            node.backups().uploads());
     this.core = new ReplicaCore(node.self(), partition, node.settings(), resources);
     this.recordWaiters = new NewRecordWaiters(core);
     this.fetchResponder =

@@ -125,13 +125,13 @@ public final class ThreadSafeThrottle {
     }
 
     @Override
-    public synchronized long tryAcquire(Object replica) {
-      long delayNanos = super.tryAcquire(replica);
-      if (delayNanos == 0) {
+    public synchronized boolean tryAcquire(Object replica, Runnable wakeUp) {
+      boolean isHolder = super.tryAcquire(replica, wakeUp);
+      if (isHolder) {
         holder = replica;
         memory.set((long) sizes().keyMapBytes() + sizes().replacedRecordsBytes());
       }
-      return delayNanos;
+      return isHolder;
     }
 
     @Override

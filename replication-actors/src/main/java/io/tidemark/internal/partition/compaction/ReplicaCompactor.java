@@ -60,6 +60,7 @@ public final class ReplicaCompactor {
 
   private final LogWriter writer;
   private final CompactionPermit permit;
+  private final Runnable wakeUp;
   private final long checkIntervalMs;
 
   /** The requests that wait for a pass, oldest first. */
@@ -124,9 +125,17 @@ public final class ReplicaCompactor {
   private long unstableSinceMs;
   private CompactionStatus status = CompactionStatus.NONE;
 
-  public ReplicaCompactor(LogWriter writer, CompactionPermit permit, long checkIntervalMs) {
+  /**
+   * Creates a compactor, which stays idle until the first call of {@link #advance}.
+   *
+   * @param wakeUp causes a {@link ReplicaInput.CheckCompaction} when the permit passes to this
+   *     replica
+   */
+  public ReplicaCompactor(
+      LogWriter writer, CompactionPermit permit, Runnable wakeUp, long checkIntervalMs) {
     this.writer = writer;
     this.permit = permit;
+    this.wakeUp = wakeUp;
     this.checkIntervalMs = checkIntervalMs;
   }
 
@@ -214,14 +223,9 @@ public final class ReplicaCompactor {
     } else if (running.isParked()) {
       hasYielded = true;
       permit.release(this);
-    } else if (hasYielded) {
-      long waitNanos = permit.tryAcquire(this);
-      hasYielded = waitNanos > 0;
-      if (hasYielded) {
-        nextCheckNanos = Math.min(nextCheckNanos, step.now() + waitNanos);
-      } else {
-        advancePass(running, step);
-      }
+    } else if (hasYielded && permit.tryAcquire(this, wakeUp)) {
+      hasYielded = false;
+      advancePass(running, step);
     }
   }
 
@@ -400,11 +404,12 @@ public final class ReplicaCompactor {
    * status if compaction becomes overdue.
    */
   private String tryStartPass(UUID salt, ReplicaStep step) {
-    long waitNanos = permit.tryAcquire(this);
-    if (waitNanos > 0 || writer.hasPendingCompactionEvent()) {
-      nextCheckNanos =
-          Math.min(nextCheckNanos, step.now() + Math.max(waitNanos, MILLISECONDS.toNanos(5)));
+    if (!permit.tryAcquire(this, wakeUp)) {
       return "the node is cleaning other partitions";
+    }
+    if (writer.hasPendingCompactionEvent()) {
+      nextCheckNanos = Math.min(nextCheckNanos, step.now() + MILLISECONDS.toNanos(5));
+      return "a write of the last pass has not ended";
     }
     passIsRequested = !waiting.isEmpty();
     LogObservation observation = observe(step);

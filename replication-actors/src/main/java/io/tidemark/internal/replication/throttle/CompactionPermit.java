@@ -1,25 +1,25 @@
 package io.tidemark.internal.replication.throttle;
 
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
-import static java.util.concurrent.TimeUnit.SECONDS;
-
 import io.tidemark.internal.log.compaction.CompactionSizes;
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
 
 /**
  * Lets only one replica of a node compact its log at a time, which bounds the memory and disk
- * bandwidth that compaction uses. Replicas get the permit in the order in which they asked.
+ * bandwidth that compaction uses. Replicas get the permit in the order in which they asked. They do
+ * not poll for it, because a small log is compacted in much less time than thousands of replicas
+ * could afford between their polls.
  *
  * <p>All replicas of a node share one object. Not thread-safe: for actors, {@code
  * replica.actor.ThreadSafeThrottle} adds the lock.
+ *
+ * <p>Invariant: the holder of the permit either got it when it asked, or has been woken up.
  */
 public class CompactionPermit {
-  private static final long POLL_DELAY_PER_POSITION_NANOS = MILLISECONDS.toNanos(20);
-  private static final long MAX_POLL_DELAY_NANOS = SECONDS.toNanos(10);
-
   private final CompactionSizes sizes;
 
-  /** The replicas that want to compact. The first in the queue holds the permit. */
-  private final ReplicaWaitQueue queue = new ReplicaWaitQueue();
+  /** The replicas that want to compact, each with its wake-up call. The first holds the permit. */
+  private final SequencedMap<Object, Runnable> queue = new LinkedHashMap<>();
 
   public CompactionPermit(CompactionSizes sizes) {
     this.sizes = sizes;
@@ -31,18 +31,27 @@ public class CompactionPermit {
   }
 
   /**
-   * Requests the permit. The caller keeps its place until it calls {@link #release}.
+   * Requests the permit, and returns whether the caller holds it. The caller keeps the permit, or
+   * its place in the queue, until it calls {@link #release}.
    *
-   * @return 0 if the caller holds the permit; otherwise the nanoseconds until it should ask again
+   * @param wakeUp runs when the permit passes to the caller. It runs during a step of another
+   *     replica, so it may only send a message
    */
-  public long tryAcquire(Object replica) {
-    // A place here never expires, so the time does not matter.
-    return Math.min(
-        MAX_POLL_DELAY_NANOS, POLL_DELAY_PER_POSITION_NANOS * queue.pollPosition(replica, 0));
+  public boolean tryAcquire(Object replica, Runnable wakeUp) {
+    queue.putIfAbsent(replica, wakeUp);
+    return isHeldBy(replica);
   }
 
-  /** Releases the permit, or removes the replica from the queue if it was still waiting. */
+  /** Passes the permit on, or removes the replica from the queue if it was still waiting. */
   public void release(Object replica) {
+    boolean wasHolder = isHeldBy(replica);
     queue.remove(replica);
+    if (wasHolder && !queue.isEmpty()) {
+      queue.firstEntry().getValue().run();
+    }
+  }
+
+  private boolean isHeldBy(Object replica) {
+    return !queue.isEmpty() && queue.firstEntry().getKey().equals(replica);
   }
 }

@@ -5,10 +5,9 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * A first-come, first-served queue of a node's replicas that wait for permission to catch up,
- * restore or compact. Thousands of replicas may poll for their position, so only the first 64
- * positions are counted exactly and the rest are estimated, which keeps the cost of a poll
- * constant.
+ * A first-come, first-served queue of a node's replicas that wait for permission to catch up or to
+ * restore. Thousands of replicas may poll for their position, so only the first 64 positions are
+ * counted exactly and the rest are estimated, which keeps the cost of a poll constant.
  */
 final class ReplicaWaitQueue {
   /** The number of positions at the front of the queue that are counted exactly. */

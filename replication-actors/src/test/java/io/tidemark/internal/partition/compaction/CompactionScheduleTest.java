@@ -22,10 +22,14 @@ import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.replica.CompactResponse;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** When passes run by themselves, and what happens when they cannot. */
 class CompactionScheduleTest {
@@ -328,6 +332,36 @@ class CompactionScheduleTest {
     assertEquals(ErrorCode.NONE, other.scenario.compactResponse(second).error());
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {3, 70})
+  void replicas_that_wait_for_the_permit_compact_one_after_another_without_any_time_passing(
+      int replicas) {
+    partition.write("a=1");
+    partition.scenario.compactionPaused = true;
+    partition.scenario.compact(1);
+    Map<CompactedPartition, Long> requests = new LinkedHashMap<>();
+    for (int i = 0; i < replicas; i++) {
+      CompactedPartition other = new CompactedPartition(DEFAULT, TINY_BUFFERS, 1);
+      other.scenario.replica(1).throttle = partition.scenario.replica(1).throttle;
+      other.scenario.electAlone(1, /* leaderEpoch= */ 1);
+      other.scenario.runUntilIdle();
+      other.write("a=1", "a=2");
+      requests.put(other, other.scenario.compact(1));
+      other.scenario.runUntilIdle();
+      assertNull(other.scenario.compactResponse(requests.get(other)));
+    }
+
+    partition.scenario.compactionPaused = false;
+    partition.scenario.runUntilIdle();
+
+    requests.forEach(
+        (other, token) -> {
+          other.scenario.runUntilIdle();
+          assertEquals(ErrorCode.NONE, other.scenario.compactResponse(token).error());
+          assertEquals(List.of(recordAt(1, "a", "2")), other.records(1));
+        });
+  }
+
   @Test
   void a_hanging_read_fails_the_compaction_and_releases_the_permit_and_compaction_later_resumes() {
     partition.write("a=1", "a=2");
@@ -341,7 +375,7 @@ class CompactionScheduleTest {
         "a read of the log has not ended after 120 s",
         partition.scenario.compactResponse(token).message());
     assertNull(partition.log(1).compaction().runningPass());
-    assertEquals(0, partition.scenario.replica(1).throttle.compaction().tryAcquire(this));
+    assertTrue(partition.scenario.replica(1).throttle.compaction().tryAcquire(this, () -> {}));
     partition.scenario.replica(1).throttle.compaction().release(this);
     partition.scenario.compactionPaused = false;
     partition.scenario.runUntilIdle();

@@ -3,7 +3,6 @@ package io.tidemark.internal.replication.throttle;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.internal.log.compaction.CompactionSizes;
 import java.util.List;
 import java.util.function.ToLongFunction;
 import java.util.stream.IntStream;
@@ -45,11 +44,11 @@ class ReplicaWaitQueueTest {
   }
 
   @Test
-  void replicas_waiting_for_the_compaction_permit_poll_rarely_and_cause_no_linear_search() {
-    CompactionPermit turn = new CompactionPermit(CompactionSizes.DEFAULT);
+  void waiting_replicas_cause_no_linear_search() {
+    ReplicaWaitQueue line = new ReplicaWaitQueue();
 
-    assertThat(requestsPerSecond(turn::tryAcquire)).isLessThan(REPLICAS / 5);
-    replicas.forEach(turn::release);
+    replicas.forEach(it -> line.pollPosition(it, 0));
+    replicas.forEach(line::remove);
 
     assertThat(comparisons).as(comparisons + " comparisons").isLessThanOrEqualTo(REPLICAS);
   }

@@ -66,7 +66,10 @@ final class ReplayedReplica {
         ReplicationThrottle.create(/* bytesPerSecond= */ 0, /* processors= */ 2);
     var resources =
         new ReplicaCore.NodeResources(
-            unthrottled, () -> ReplicaInput.DiskSpace.UNLIMITED, /* uploadsFactory= */ null);
+            unthrottled,
+            /* compactionWakeUp= */ () -> {},
+            () -> ReplicaInput.DiskSpace.UNLIMITED,
+            /* uploadsFactory= */ null);
     core = new ReplicaCore(id, ReplayedController.PARTITION, SETTINGS, resources);
     handle(new ReplicaInput.LogRecovered(disk.state()));
   }
