@@ -6,6 +6,7 @@ import akka.stream.javadsl.Source;
 import io.tidemark.client.CompactionRequestActor.Target;
 import io.tidemark.client.internal.ActorSpawner;
 import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.client.internal.transport.TopicLookupThrottle;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
@@ -47,9 +48,11 @@ final class CompactionAdmin {
 
   CompletionStage<CompactionResult> compact(String name, TopicDescription topic) {
     return Source.range(0, topic.partitions().size() - 1)
-        .mapAsync(PARALLELISM, partition -> findReplicasToCompact(name, topic, partition))
+        .mapAsync(
+            TopicLookupThrottle.CONCURRENT_READERS,
+            partition -> findReplicasToCompact(name, topic, partition))
         .mapConcat(targets -> targets)
-        .mapAsync(PARALLELISM, this::compact)
+        .mapAsync(PARALLELISM, target -> compact(target, topic))
         .runWith(ForeignStages.detachSink(Sink.seq()), system)
         .thenApply(Results.Compaction::new);
   }
@@ -72,12 +75,14 @@ final class CompactionAdmin {
                     .toList());
   }
 
-  private CompletionStage<CompactionResult.Replica> compact(Target target) {
+  private CompletionStage<CompactionResult.Replica> compact(Target target, TopicDescription topic) {
+    String address =
+        topic.unfenced().contains(target.broker()) ? topic.brokers().get(target.broker()) : null;
     CompletableFuture<CompactionResult.Replica> result = new CompletableFuture<>();
     return spawner
         .spawn(
             ActorFailurePolicy.OWNER_DECIDES.supervise(
-                CompactionRequestActor.create(target, nodes, apiTimeout, result)))
+                CompactionRequestActor.create(target, address, nodes, apiTimeout, result)))
         .thenCompose(started -> result);
   }
 }

@@ -7,6 +7,7 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.PartitionId;
@@ -26,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Compaction can take much longer than the client's API timeout. This actor therefore polls the
  * replica's status, and waits for up to an hour as long as the replica responds. A replica that is
  * down or stays behind is reported as skipped.
+ *
+ * <p>The actor looks up the topic only if the replica keeps it waiting. Each lookup describes all
+ * partitions, so a lookup for every replica would make the time grow quadratically with them.
  */
 final class CompactionRequestActor extends AbstractBehavior<Object> {
   /**
@@ -38,15 +42,26 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
 
   private record Tick() {}
 
+  private record CheckReplica() {}
+
   private static final Duration TICK_INTERVAL = Duration.ofMillis(200);
   private static final Duration MAX_COMPACTION_TIME = Duration.ofHours(1);
   private static final long FIRST_RESEND_NANOS = Duration.ofSeconds(5).toNanos();
+
+  /**
+   * How often, and how soon, a replica that is behind is checked again between the ticks. Just
+   * after a write, even a follower that has all records lacks the high watermark for up to 100 ms.
+   */
+  private static final int MAX_QUICK_CHECKS = 10;
+
+  private static final Duration QUICK_CHECK_DELAY = Duration.ofMillis(10);
 
   private final Target target;
   private final ClusterNodes nodes;
   private final Duration timeout;
   private final CompletableFuture<CompactionResult.Replica> result;
   private final ActorRef<Object> self;
+  private final TimerScheduler<Object> timers;
 
   private final long originNanos = System.nanoTime();
 
@@ -66,14 +81,17 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
 
   private long nextSendAt;
   private boolean wasRejected;
+  private int quickChecks;
 
   private CompactionRequestActor(
       ActorContext<Object> context,
+      TimerScheduler<Object> timers,
       Target target,
       ClusterNodes nodes,
       Duration timeout,
       CompletableFuture<CompactionResult.Replica> result) {
     super(context);
+    this.timers = timers;
     this.target = target;
     this.nodes = nodes;
     this.timeout = timeout;
@@ -81,23 +99,37 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
     this.self = context.getSelf();
   }
 
+  /**
+   * Creates the actor's behavior.
+   *
+   * @param address the last known address of the replica's broker, or null if that broker was down
+   */
   static Behavior<Object> create(
       Target target,
+      @Nullable String address,
       ClusterNodes nodes,
       Duration timeout,
       CompletableFuture<CompactionResult.Replica> result) {
     return Behaviors.withTimers(
         timers -> {
-          timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
+          timers.startTimerWithFixedDelay(new Tick(), TICK_INTERVAL);
           return Behaviors.setup(
-              it -> new CompactionRequestActor(it, target, nodes, timeout, result));
+              it ->
+                  new CompactionRequestActor(it, timers, target, nodes, timeout, result)
+                      .start(address));
         });
+  }
+
+  private Behavior<Object> start(@Nullable String knownAddress) {
+    address = knownAddress;
+    return address == null ? onTick() : checkReplica();
   }
 
   @Override
   public Receive<Object> createReceive() {
     return newReceiveBuilder()
         .onMessage(Tick.class, tick -> onTick())
+        .onMessage(CheckReplica.class, check -> checkReplica())
         .onMessage(TopicDescribed.class, this::onTopicDescribed)
         .onMessage(ReplicaMessage.Described.class, this::onReplicaDescribed)
         .onMessage(
@@ -129,7 +161,13 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
     } else if (!isStillAssigned(topic)) {
       return completeAsSkipped("it was moved to another broker");
     } else {
+      return checkReplica();
+    }
+    return this;
+  }
 
+  private Behavior<Object> checkReplica() {
+    if (address != null) {
       nodes.tell(address, new DescribeReplica(target.partition(), self.narrow()));
     }
     return this;
@@ -147,6 +185,10 @@ final class CompactionRequestActor extends AbstractBehavior<Object> {
       lastProblem = "it is offline: " + replica.failure();
     } else if (replica.highWatermark() < target.leaderHighWatermark()) {
       lastProblem = "it is behind its leader";
+      if (quickChecks < MAX_QUICK_CHECKS) {
+        quickChecks++;
+        timers.startSingleTimer(new CheckReplica(), QUICK_CHECK_DELAY);
+      }
     } else {
       // Do not restart the timeout after a rejection, or a replica that keeps rejecting the request
       // would never be

@@ -22,7 +22,15 @@ import java.util.function.LongFunction;
  * <p>Invariant: a caller gets the result of a lookup that started after its request, never a cached
  * one.
  */
-final class TopicLookupThrottle {
+public final class TopicLookupThrottle {
+  /**
+   * How many readers an operation on all partitions of a topic should start at once. Each new
+   * reader looks the topic up, and only readers that wait at the same time share a delayed lookup.
+   * With 1,000 partitions, a lookup is allowed every 200 ms, so groups of 16 readers would need 50
+   * s.
+   */
+  public static final int CONCURRENT_READERS = 512;
+
   static final int PARTITIONS_PER_SECOND = 5_000;
 
   /** How much unused time the rate limit saves up for a burst of lookups. */
