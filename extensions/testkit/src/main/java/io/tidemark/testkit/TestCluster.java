@@ -1,11 +1,16 @@
 package io.tidemark.testkit;
 
+import akka.Done;
 import akka.actor.typed.ActorSystem;
 import akka.annotation.ApiMayChange;
+import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicDescription;
 import io.tidemark.client.internal.KeyValueSerialization;
+import io.tidemark.client.internal.transport.TopicLookupThrottle;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.common.PartitionDescription;
 import io.tidemark.internal.dispatch.ForeignStages;
@@ -15,12 +20,14 @@ import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.RecordPart;
 import io.tidemark.testkit.internal.nodes.ConditionPoller;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -202,34 +209,48 @@ public abstract class TestCluster
     int partitions =
         awaitTopic(topic, description -> !description.partitions().isEmpty()).partitions().size();
     List<@Nullable V> values = new ArrayList<>();
-    for (int i = 0; i < partitions; i++) {
-      PartitionReader offsetReader =
-          InProcessNodes.await(client().reader(topic, i, IsolationLevel.READ_UNCOMMITTED));
-      PartitionReader reader = InProcessNodes.await(client().reader(topic, i, isolation));
-      try {
-        var records =
-            reader.source(
-                InProcessNodes.await(offsetReader.earliest()),
-                InProcessNodes.await(offsetReader.latest()));
-        InProcessNodes.await(
-            ForeignStages.detach(
-                records.runForeach(
-                    it ->
-                        values.add(
-                            KeyValueSerialization.deserialize(
-                                RecordPart.VALUE,
-                                valueDeserializer,
-                                topic,
-                                it.partition(),
-                                it.offset(),
-                                it.value())),
-                    system())));
-      } finally {
-        offsetReader.stop();
-        reader.stop();
-      }
-    }
+    CompletionStage<Done> read =
+        Source.range(0, partitions - 1)
+            .mapAsync(
+                TopicLookupThrottle.CONCURRENT_READERS,
+                partition -> readPartition(topic, partition, isolation))
+            .mapConcat(records -> records)
+            .runForeach(
+                it ->
+                    values.add(
+                        KeyValueSerialization.deserialize(
+                            RecordPart.VALUE,
+                            valueDeserializer,
+                            topic,
+                            it.partition(),
+                            it.offset(),
+                            it.value())),
+                system());
+    InProcessNodes.await(ForeignStages.detach(read));
     return values;
+  }
+
+  /** Reads a partition up to its high watermark, which can be beyond an open transaction. */
+  private CompletionStage<List<ConsumerRecord<ByteBuffer, ByteBuffer>>> readPartition(
+      String topic, int partition, IsolationLevel isolation) {
+    return withReader(
+        client().reader(topic, partition, IsolationLevel.READ_UNCOMMITTED),
+        offsets ->
+            withReader(
+                client().reader(topic, partition, isolation),
+                reader ->
+                    offsets
+                        .earliest()
+                        .thenCombine(offsets.latest(), reader::source)
+                        .thenCompose(
+                            records ->
+                                records.runWith(ForeignStages.detachSink(Sink.seq()), system()))));
+  }
+
+  private static <T> CompletionStage<T> withReader(
+      CompletionStage<PartitionReader> opened, Function<PartitionReader, CompletionStage<T>> use) {
+    return opened.thenCompose(
+        reader -> use.apply(reader).whenComplete((result, failure) -> reader.stop()));
   }
 
   /** Waits until every partition of the topic has a leader and all its replicas are in sync. */

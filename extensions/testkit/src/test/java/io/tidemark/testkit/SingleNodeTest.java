@@ -27,6 +27,7 @@ import io.tidemark.client.TopicDescription;
 import io.tidemark.client.TopicException;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.serialization.Deserializer;
@@ -35,6 +36,7 @@ import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -58,6 +60,25 @@ class SingleNodeTest {
       InProcessNodes.await(numbers.write(100));
       numbers.assertAllStored();
     }
+  }
+
+  @Test
+  void read_returns_the_values_of_many_partitions_in_the_order_of_the_partitions() {
+    int partitions = 20;
+    TIDEMARK.createTopic("spread", partitions);
+    Producer<String, String> producer =
+        Producer.create(
+            ProducerSettings.create(TIDEMARK.client(), Serializer.string(), Serializer.string()));
+    List<String> values = new ArrayList<>();
+    // Partition 0 stays empty.
+    for (int i = 2; i < 2 * partitions; i++) {
+      values.add("value " + i);
+      producer.send(new ProducerRecord<>("spread", i / 2, "key", values.getLast()));
+    }
+    InProcessNodes.await(producer.close());
+
+    assertEquals(
+        values, TIDEMARK.read("spread", Deserializer.string(), IsolationLevel.READ_COMMITTED));
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.tidemark.client.GroupDescription;
 import io.tidemark.client.PartitionReader;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
+import io.tidemark.client.internal.transport.TopicLookupThrottle;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.dispatch.ForeignStages;
@@ -29,8 +30,6 @@ import java.util.stream.Collectors;
  * offset commit.
  */
 final class GroupOffsetReset {
-  private static final int PARALLELISM = 16;
-
   /** Looks up the offset to which the group is reset in one partition. */
   private interface OffsetLookup extends Function<PartitionReader, CompletionStage<Long>> {}
 
@@ -54,7 +53,9 @@ final class GroupOffsetReset {
         .thenCompose(
             group ->
                 Source.from(selectPartitions(request, group))
-                    .mapAsync(PARALLELISM, it -> lookUpOffset(client, it, target))
+                    .mapAsync(
+                        TopicLookupThrottle.CONCURRENT_READERS,
+                        it -> lookUpOffset(client, it, target))
                     .runWith(ForeignStages.detachSink(Sink.seq()), request.node().system()))
         .thenCompose(
             offsets ->
