@@ -20,9 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 
 /**
- * A short workload from which {@code bin/tidemark} builds a class data sharing (CDS) archive, which
- * makes nodes start faster. It runs two nodes in this JVM and replicates one record, so that the
- * JVM loads the classes that a real node needs.
+ * A short workload from which {@code bin/tidemark} builds an ahead-of-time (AOT) cache, which makes
+ * nodes start faster. It runs two nodes in this JVM and replicates one record, so that the JVM
+ * loads the classes that a real node needs.
  */
 public final class ClassArchiveTrainingRun {
   private static final Pattern SETTING_PREFIX = Pattern.compile("(tidemark|akka|config)\\.");

@@ -22,8 +22,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Checks when {@code bin/tidemark} builds, in a tiny project with stand-ins for Maven and Java. CI
- * runs the script with the real ones.
+ * Checks when {@code bin/tidemark} builds and trains, in a tiny project with stand-ins for Maven
+ * and Java. CI runs the script with the real ones.
  */
 @DisabledOnOs(value = OS.WINDOWS, disabledReason = "The launcher is a Bash script")
 class LauncherScriptTest {
@@ -47,10 +47,24 @@ class LauncherScriptTest {
       eval "$DURING_BUILD"
       """;
 
+  /** Prints its arguments, notes each step of the training, and creates the cache. */
+  private static final String JAVA_THAT_WRITES_CACHES =
+      """
+      #!/usr/bin/env bash
+      echo "$*"
+      for option; do
+        case $option in
+          -XX:AOTMode=*) mode=${option#*=} && echo "$mode" >>"$JAVA_HOME/modes" ;;
+          -XX:AOTCache=*) [ "$mode" != create ] || touch "${option#*=}" ;;
+        esac
+      done
+      """;
+
   private record Result(int exitCode, String output) {}
 
   @TempDir private Path parent;
   private Path home;
+  private String javaOptions = "";
 
   @BeforeEach
   void createProject() throws IOException {
@@ -170,10 +184,51 @@ class LauncherScriptTest {
     assertFalse(result.output().contains("Java runs"), result.output());
   }
 
+  @Test
+  void the_first_start_of_a_node_creates_an_aot_cache_that_only_nodes_use() throws Exception {
+    write("programs/bin/java", JAVA_THAT_WRITES_CACHES);
+
+    assertTrue(launch("node --id 1", "").output().contains("-XX:AOTCache="));
+    assertTrue(launch("node --id 1", "").output().contains("-XX:AOTCache="));
+    assertFalse(launch("status", "").output().contains("-XX:AOTCache="));
+
+    assertEquals(List.of("record", "create"), Files.readAllLines(home.resolve("programs/modes")));
+  }
+
+  @Test
+  void a_node_does_not_use_an_aot_cache_if_a_jar_has_changed_during_the_training() throws Exception {
+    write(
+        "programs/bin/java", JAVA_THAT_WRITES_CACHES + "touch \"$JAVA_HOME/../" + TOOLS_JAR + "\"\n");
+
+    assertFalse(launch("node --id 1", "").output().contains("-XX:AOTCache="));
+  }
+
+  @Test
+  void a_node_starts_without_an_aot_cache_if_the_training_run_fails() throws Exception {
+    write("programs/bin/java", "#!/usr/bin/env bash\necho \"$*\"\n[[ $* != *AOTMode* ]]\n");
+
+    Result result = launch("node --id 1", "");
+
+    assertEquals(0, result.exitCode());
+    assertTrue(result.output().contains("Main node --id 1"), result.output());
+    assertFalse(result.output().contains("-XX:AOTCache="), result.output());
+  }
+
+  @Test
+  void a_node_gets_no_aot_cache_if_the_user_configures_class_data_sharing() throws Exception {
+    write("programs/bin/java", JAVA_THAT_WRITES_CACHES);
+    launch("node --id 1", "");
+    javaOptions = "-Xmx1g -Xshare:off";
+
+    assertFalse(launch("node --id 1", "").output().contains("-XX:AOTCache="));
+  }
+
   /** The stand-in for Maven ends by running the shell commands in {@code duringBuild}. */
   private Result launch(String command, String duringBuild) throws Exception {
     String programs = home.resolve("programs").toString();
-    ProcessBuilder launcher = new ProcessBuilder(home.resolve("bin/tidemark").toString(), command);
+    ProcessBuilder launcher = new ProcessBuilder(home.resolve("bin/tidemark").toString());
+    launcher.command().addAll(List.of(command.split(" ")));
+    launcher.environment().put("JDK_JAVA_OPTIONS", javaOptions);
     launcher.environment().put("PATH", programs + File.pathSeparator + System.getenv("PATH"));
     launcher.environment().put("JAVA_HOME", programs);
     launcher.environment().put("DURING_BUILD", duringBuild);
