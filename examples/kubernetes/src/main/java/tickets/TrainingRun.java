@@ -10,8 +10,8 @@ import java.time.Instant;
 
 /**
  * Does what a pod does in its first minute, so that the Dockerfile can store the loaded classes in
- * a class data archive. It starts three nodes in one JVM, and sends each of them a few requests.
- * The working directory must contain a certificate for 127.0.0.1, and receives the nodes' data.
+ * an AOT cache. It starts three nodes in one JVM, and sends each of them a few requests. The
+ * working directory must contain a certificate for 127.0.0.1, and receives the nodes' data.
  */
 final class TrainingRun {
   private static final int NODES = 3;
