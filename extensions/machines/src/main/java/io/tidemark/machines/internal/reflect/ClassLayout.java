@@ -27,8 +27,17 @@ import org.jspecify.annotations.Nullable;
  * @param kind how objects of the class are traversed
  * @param fields the fields to visit, sorted by name, if the class is an ordinary class, a record or
  *     a Scala case class; otherwise empty
+ * @param fieldLoop passes each of these fields to a visitor, and adds up the results
  */
-record ClassLayout(Kind kind, List<FieldLayout> fields) {
+record ClassLayout(Kind kind, List<FieldLayout> fields, FieldLoop<FieldVisitor> fieldLoop) {
+  /** Computes a number from each field of an object, such as its hash. */
+  interface FieldVisitor {
+    long visitIntegerField(FieldLayout field, long value);
+
+    /** Visits a field that is neither an int nor a long. Other primitives are boxed. */
+    long visitOtherField(FieldLayout field, @Nullable Object value);
+  }
+
   /**
    * How objects are traversed. The order matters, because a class gets the first kind that matches.
    */
@@ -66,17 +75,13 @@ record ClassLayout(Kind kind, List<FieldLayout> fields) {
    *     application
    */
   record FieldLayout(Field field, int nameHash, boolean holdsSealedType) {
-    boolean isIntOrLong() {
-      return field.getType() == long.class || field.getType() == int.class;
-    }
-
-    /** Reads this int or long field of an object without boxing. */
-    long readLong(Object owner) {
-      try {
-        return field.getLong(owner);
-      } catch (IllegalAccessException e) {
-        throw new IllegalStateException(e);
+    private FieldLoop.Step<FieldVisitor> asStep() {
+      if (field.getType() == long.class || field.getType() == int.class) {
+        return new FieldLoop.OnInteger<>(
+            field, (visitor, value) -> visitor.visitIntegerField(this, value));
       }
+      return new FieldLoop.OnValue<>(
+          field, (visitor, value) -> visitor.visitOtherField(this, value));
     }
 
     @Nullable Object read(Object owner) {
@@ -110,6 +115,10 @@ record ClassLayout(Kind kind, List<FieldLayout> fields) {
               kind, kind == Kind.FIELDS || kind == Kind.PRODUCT ? fieldsOf(type) : List.of());
         }
       };
+
+  ClassLayout(Kind kind, List<FieldLayout> fields) {
+    this(kind, fields, new FieldLoop<>(fields.stream().map(FieldLayout::asStep).toList()));
+  }
 
   static ClassLayout of(Class<?> type) {
     return LAYOUTS.get(type);

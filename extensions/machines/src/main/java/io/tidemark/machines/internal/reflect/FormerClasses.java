@@ -31,7 +31,7 @@ public final class FormerClasses {
   private final Map<Class<?>, Map<String, String>> fieldNames = new HashMap<>();
 
   private final List<UnaryOperator<Object>> downgrades = new ArrayList<>();
-  private final Map<Class<?>, List<FieldLayout>> cachedFields = new ConcurrentHashMap<>();
+  private final Map<Class<?>, ClassLayout> cachedLayouts = new ConcurrentHashMap<>();
 
   /** Gives a class its former name, of which only the simple name counts. */
   public void undoRenamedClass(Class<?> type, String formerName) {
@@ -96,15 +96,19 @@ public final class FormerClasses {
   boolean hadNoFields(scala.Product value) {
     return value.productArity() == 0
         || (this != CURRENT
-            && fieldsOf(value.getClass(), ClassLayout.of(value.getClass())).isEmpty());
+            && layoutOf(value.getClass(), ClassLayout.of(value.getClass())).fields().isEmpty());
   }
 
-  /** Returns the fields that existed, sorted by their former names and with those names' hashes. */
-  List<FieldLayout> fieldsOf(Class<?> type, ClassLayout layout) {
+  /**
+   * Returns the layout with the fields that existed, sorted by their former names and with those
+   * names' hashes.
+   */
+  ClassLayout layoutOf(Class<?> type, ClassLayout current) {
     Map<String, String> names = namesIn(type);
     return names.isEmpty()
-        ? layout.fields()
-        : cachedFields.computeIfAbsent(type, _ -> renamed(layout.fields(), names));
+        ? current
+        : cachedLayouts.computeIfAbsent(
+            type, _ -> new ClassLayout(current.kind(), renamed(current.fields(), names)));
   }
 
   private static List<FieldLayout> renamed(List<FieldLayout> fields, Map<String, String> names) {

@@ -129,7 +129,11 @@ public final class StateChangeHash {
           case PRODUCT -> changeOfProduct(path, either, before, after, layout);
           case FIELDS ->
               changeOfFields(
-                  path, either, before, after, classes.fieldsOf(either.getClass(), layout));
+                  path,
+                  either,
+                  before,
+                  after,
+                  classes.layoutOf(either.getClass(), layout).fields());
         };
     depth--;
     return hash;

@@ -27,7 +27,7 @@ import scala.jdk.javaapi.CollectionConverters;
  * <p>Invariant: equal contents give the same hash in every JVM, regardless of collection classes
  * and of the order of sets, maps and fields. Fields that are null, zero or empty do not contribute.
  */
-public final class StateFingerprint {
+public final class StateFingerprint implements ClassLayout.FieldVisitor {
   /**
    * The larger budget applies below this number of events, and at each multiple of it. Longer
    * histories get snapshots, which replicas compare in full.
@@ -190,7 +190,7 @@ public final class StateFingerprint {
       case ENTRY -> hashEntry((Map.Entry<?, ?>) value);
       case SCALA_COLLECTION -> hashScalaCollection((scala.collection.Iterable<?>) value);
       case PRODUCT -> hashProduct((scala.Product) value, layout);
-      case FIELDS -> hashFields(value, classes.fieldsOf(value.getClass(), layout));
+      case FIELDS -> hashFields(value, classes.layoutOf(value.getClass(), layout));
     };
   }
 
@@ -294,22 +294,22 @@ public final class StateFingerprint {
     return hash;
   }
 
-  private int hashFields(Object value, List<ClassLayout.FieldLayout> fields) {
-    int hash =
-        (hashesClassName || fields.isEmpty()) && value instanceof Record
+  private int hashFields(Object value, ClassLayout layout) {
+    int nameHash =
+        (hashesClassName || layout.fields().isEmpty()) && value instanceof Record
             ? classes.nameOf(value.getClass(), value.getClass().getSimpleName()).hashCode()
             : 0;
-    for (int i = 0; i < fields.size(); i++) {
-      ClassLayout.FieldLayout field = fields.get(i);
-      if (!field.isIntOrLong()) {
-        hash +=
-            combineNameAndValue(
-                field.nameHash(), visitField(field.read(value), field.holdsSealedType()));
-      } else if (tryConsumeBudget()) {
-        hash += combineNameAndValue(field.nameHash(), hashLong(field.readLong(value)));
-      }
-    }
-    return hash;
+    return nameHash + (int) layout.fieldLoop().run(this, value);
+  }
+
+  @Override
+  public long visitIntegerField(ClassLayout.FieldLayout field, long value) {
+    return tryConsumeBudget() ? combineNameAndValue(field.nameHash(), hashLong(value)) : 0;
+  }
+
+  @Override
+  public long visitOtherField(ClassLayout.FieldLayout field, @Nullable Object value) {
+    return combineNameAndValue(field.nameHash(), visitField(value, field.holdsSealedType()));
   }
 
   /** Hashes a field's value, including class names if the field's type mentions a sealed type. */

@@ -275,10 +275,7 @@ public final class ObjectFormat implements JsonFormat {
           "a %s would come back as a %s; declare a sealed type%s",
           value.getClass().getName(), type.getSimpleName(), CodecException.OR_CONVERTER);
     }
-    Object[] values = new Object[instantiator.fields().size()];
-    for (int i = 0; i < values.length; i++) {
-      values[i] = TypeIntrospection.readField(instantiator.fields().get(i), value);
-    }
+    Object[] values = instantiator.fieldValues().readFrom(value);
     Object copy = instantiator.create(type, values);
     if (needsEqualsCheck && !value.equals(copy)) {
       throw CodecException.needsConverter(
@@ -354,10 +351,10 @@ public final class ObjectFormat implements JsonFormat {
     try {
       if (storedField.index() == REMOVED) {
         in.skipChildren();
-      } else if (instantiator.fields().get(storedField.index()).getType().isPrimitive()) {
+      } else if (in.currentToken() != JsonToken.VALUE_NULL
+          || instantiator.fields().get(storedField.index()).getType().isPrimitive()) {
+        // The format of a primitive field rejects null. Any other field stays null.
         values[storedField.index()] = storedField.format().read(in);
-      } else {
-        values[storedField.index()] = storedField.format().readNullable(in);
       }
     } catch (RuntimeException | IOException e) {
       throw CodecException.inField(type, storedField.name(), e);

@@ -23,19 +23,37 @@ import org.jspecify.annotations.Nullable;
  * Scala or Kotlin class by reflection. Creating an object fails if the constructor changes a value,
  * because the object would then differ from the one that was stored.
  *
- * @param fields the fields to restore, in the order in which their values must be passed
+ * @param fieldValues reads the fields to restore, in the order in which their values must be passed
  * @param factory the function that turns an array of field values into the object, usually by
  *     invoking the constructor
  * @param isSingleton whether the class has one shared instance, such as a Scala {@code object},
  *     which is returned instead of a new object
  */
-public record ObjectInstantiator(List<Field> fields, Factory factory, boolean isSingleton) {
+public record ObjectInstantiator(FieldValues fieldValues, Factory factory, boolean isSingleton) {
   interface Factory {
     Object create(Object[] values) throws ReflectiveOperationException;
   }
 
-  private ObjectInstantiator(List<Field> fields, Factory factory) {
-    this(fields, factory, false);
+  /**
+   * The instantiator of each class, or null if no constructor is usable. All schema versions and
+   * state machine types share it, so that the JIT compiler compiles a class's field loops only
+   * once.
+   */
+  private static final ClassValue<@Nullable ObjectInstantiator> BY_CLASS =
+      new ClassValue<>() {
+        @Override
+        protected @Nullable ObjectInstantiator computeValue(Class<?> type) {
+          return withBestConstructor(type);
+        }
+      };
+
+  private ObjectInstantiator(Class<?> type, List<Field> fields, Factory factory) {
+    this(new FieldValues(type, fields), factory, false);
+  }
+
+  /** Returns the fields to restore, in the order in which their values must be passed. */
+  public List<Field> fields() {
+    return fieldValues.fields();
   }
 
   /**
@@ -49,7 +67,7 @@ public record ObjectInstantiator(List<Field> fields, Factory factory, boolean is
             ? null
             : SharedInstances.singletonOf(type);
     if (singleton != null) {
-      return new ObjectInstantiator(List.of(), values -> singleton, true);
+      return new ObjectInstantiator(new FieldValues(type, List.of()), values -> singleton, true);
     }
     String problem = OpaqueClasses.findProblem(type);
     if (problem != null) {
@@ -60,7 +78,7 @@ public record ObjectInstantiator(List<Field> fields, Factory factory, boolean is
       throw CodecException.needsConverter(
           type, "has constants that no copy would be equal to; make it an enum, implement equals");
     }
-    ObjectInstantiator instantiator = withBestConstructor(type);
+    ObjectInstantiator instantiator = BY_CLASS.get(type);
     if (instantiator == null || instantiator.mayLoseCapturedArgument(type)) {
       throw CodecException.needsConverter(
           type, "cannot be created from its fields; make it a record in an open package");
@@ -76,7 +94,7 @@ public record ObjectInstantiator(List<Field> fields, Factory factory, boolean is
     return isKotlin(type)
         && Stream.of(type.getDeclaredFields()).anyMatch(DataFields::isLazy)
         && SharedInstances.constructorsOf(type)
-            .anyMatch(it -> it.getParameterCount() > fields.size());
+            .anyMatch(it -> it.getParameterCount() > fields().size());
   }
 
   private static boolean isKotlin(Class<?> type) {
@@ -121,13 +139,14 @@ public record ObjectInstantiator(List<Field> fields, Factory factory, boolean is
               List<Field> named = type.isRecord() ? null : fieldsByName(it, allFields);
               if (it.getParameterCount() == 0 && !type.isRecord()) {
                 return new ObjectInstantiator(
+                    type,
                     allFields,
                     values -> setFields(factoryFor(it).create(new Object[0]), allFields, values));
               } else if (named != null) {
-                return new ObjectInstantiator(named, factoryFor(it));
+                return new ObjectInstantiator(type, named, factoryFor(it));
               }
               List<Field> ordered = fieldsByPosition(it, allFields);
-              return ordered == null ? null : new ObjectInstantiator(ordered, factoryFor(it));
+              return ordered == null ? null : new ObjectInstantiator(type, ordered, factoryFor(it));
             })
         .filter(Objects::nonNull)
         .reduce((best, it) -> it.fields().size() > best.fields().size() ? it : best)
@@ -203,29 +222,7 @@ public record ObjectInstantiator(List<Field> fields, Factory factory, boolean is
           Redaction.describe(Objects.requireNonNullElse(e.getCause(), e)),
           CodecException.OR_CONVERTER);
     }
-    for (int i = 0; i < values.length; i++) {
-      if (!fieldHasValue(fields.get(i), created, values[i])) {
-        throw CodecException.inField(
-            type,
-            fields.get(i).getName(),
-            "the constructor changes its value; move that step into a factory method"
-                + CodecException.OR_CONVERTER);
-      }
-    }
+    fieldValues.requireKept(values, created);
     return created;
-  }
-
-  /** Returns whether the field has this value, without boxing ints and longs. */
-  private static boolean fieldHasValue(Field field, Object owner, @Nullable Object value) {
-    try {
-      if (field.getType() == long.class && value instanceof Long number) {
-        return field.getLong(owner) == number;
-      } else if (field.getType() == int.class && value instanceof Integer number) {
-        return field.getInt(owner) == number;
-      }
-    } catch (IllegalAccessException e) {
-      throw new IllegalStateException(e);
-    }
-    return StructuralEquality.same(value, TypeIntrospection.readField(field, owner));
   }
 }

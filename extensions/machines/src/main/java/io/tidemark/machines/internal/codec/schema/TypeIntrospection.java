@@ -121,7 +121,7 @@ public final class TypeIntrospection {
             && type.getSuperclass() != scala.util.Either.class);
   }
 
-  private static boolean isTuple(Class<?> type) {
+  static boolean isTuple(Class<?> type) {
     return type.getName().startsWith("scala.Tuple");
   }
 
