@@ -15,7 +15,6 @@ import io.tidemark.machines.internal.core.model.TimerRecord;
 import io.tidemark.machines.internal.core.state.MachineStore;
 import io.tidemark.machines.internal.core.state.MachineWriter;
 import io.tidemark.machines.internal.core.timers.TimerScheduler;
-import io.tidemark.machines.internal.reflect.StateChangeHash;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -112,7 +111,7 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
       eraser.appendTombstone(machine.id());
     } else if (effects.deletion() == Deletion.LATER) {
       writer.abandonSnapshot(machine.id());
-    } else if (!effects.events().isEmpty()) {
+    } else if (!effects.transitions().isEmpty()) {
       writer.snapshotIfDue(after, remainingBytes);
     }
     parts.countCommand();
@@ -126,7 +125,7 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
   private void requireIndexMemory(
       MachineState<S> machine, CommandEffects<S> effects, boolean isFromClient) {
     boolean isNew =
-        machine.offset() < 0 && !effects.events().isEmpty() && !effects.deletesMachine();
+        machine.offset() < 0 && !effects.transitions().isEmpty() && !effects.deletesMachine();
     if (isNew) {
       store.requireIndexMemory(isFromClient);
     }
@@ -135,16 +134,9 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
     }
   }
 
-  /**
-   * Everything that a command's handlers have produced, before any of it is appended.
-   *
-   * @param states the state after each event
-   * @param changeHashes the hash of what each event has changed
-   */
+  /** Everything that a command's handlers have produced, before any of it is appended. */
   private record CommandEffects<S>(
-      List<Payload> events,
-      List<MachineState<S>> states,
-      List<StateChangeHash.Result> changeHashes,
+      List<MachineState.Transition<S>> transitions,
       Deletion deletion,
       List<ListRecord> listChanges,
       List<TimerRecord> timers,
@@ -168,16 +160,14 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
             Math.min(log.committedVersion(), logic.settings().version()));
     MachineLogic.Decision<S> decision =
         logic.decide(machine.requireState(), command, commandContext);
-    List<MachineState<S>> states = new ArrayList<>(decision.events().size());
-    List<StateChangeHash.Result> changeHashes = new ArrayList<>(decision.events().size());
+    List<MachineState.Transition<S>> transitions = new ArrayList<>(decision.events().size());
     MachineState<S> after = machine;
     for (Payload event : decision.events()) {
-      MachineState<S> before = after;
-      after =
-          after.afterEvent(
-              log.nextOffset() + states.size(), event, logic.apply(after.requireState(), event));
-      states.add(after);
-      changeHashes.add(after.changeHashSince(before));
+      S nextState = logic.apply(after.requireState(), event);
+      MachineState.Transition<S> transition =
+          after.transitionTo(log.nextOffset() + transitions.size(), event, nextState);
+      transitions.add(transition);
+      after = transition.after();
     }
     List<TimerRecord> timerChanges = new ArrayList<>();
     for (MachineLogic.Timer timer : decision.timers()) {
@@ -189,15 +179,15 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
       }
       timerChanges.add(new TimerRecord(machine.id(), timer, parts.clusterTime.nowMs()));
     }
-    Deletion deletion = states.isEmpty() ? Deletion.NONE : eraser.planDeletion(after, timerChanges);
+    Deletion deletion =
+        transitions.isEmpty() ? Deletion.NONE : eraser.planDeletion(after, timerChanges);
     ByteBuffer reply = MachineReply.encodeSuccess(decision.reply().apply(after.requireState()));
     List<ListRecord> listChanges = List.of();
-    if (!states.isEmpty()) {
+    if (!transitions.isEmpty()) {
       listChanges = parts.lists.computeChanges(machine, after);
       store.requireUnmodified(after);
     }
-    return new CommandEffects<>(
-        decision.events(), states, changeHashes, deletion, listChanges, timerChanges, reply);
+    return new CommandEffects<>(transitions, deletion, listChanges, timerChanges, reply);
   }
 
   /** Returns an upper bound for the records' size, assuming 3 bytes of UTF-8 per character. */
@@ -209,7 +199,8 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
       // The idempotency key's record holds a second copy of the reply.
       bytes += overheadPerRecord + idempotencyKey.remaining() + effects.reply().remaining();
     }
-    for (Payload event : effects.events()) {
+    for (MachineState.Transition<S> transition : effects.transitions()) {
+      Payload event = transition.event();
       bytes += overheadPerRecord + 3L * event.type().length() + event.bytes().remaining();
     }
     for (TimerRecord timer : effects.timers()) {
@@ -226,13 +217,8 @@ public final class CommandExecutor<S> implements TimerRunner.Leader<S> {
    */
   private MachineState<S> appendEffects(MachineState<S> before, CommandEffects<S> effects) {
     MachineState<S> machine = before;
-    for (int i = 0; i < effects.events().size(); i++) {
-      machine =
-          writer.appendEvent(
-              machine,
-              effects.events().get(i),
-              effects.states().get(i),
-              effects.changeHashes().get(i));
+    for (MachineState.Transition<S> transition : effects.transitions()) {
+      machine = writer.appendEvent(machine, transition);
     }
     effects.timers().forEach(scheduler::append);
     parts.lists.append(effects.listChanges());

@@ -29,6 +29,13 @@ import scala.jdk.javaapi.CollectionConverters;
  */
 public final class StateFingerprint implements ClassLayout.FieldVisitor {
   /**
+   * The fingerprint of a state.
+   *
+   * @param isPartial whether the hash leaves out a part of the state
+   */
+  public record Result(int hash, boolean isPartial) {}
+
+  /**
    * The larger budget applies below this number of events, and at each multiple of it. Longer
    * histories get snapshots, which replicas compare in full.
    */
@@ -99,15 +106,15 @@ public final class StateFingerprint implements ClassLayout.FieldVisitor {
 
   /** Returns whether the fingerprint leaves out a part of the state even with the larger budget. */
   public static boolean isPartial(Object state, ValueConverters converters) {
-    return isPartial(state, 0, converters);
+    return compute(state, 0, converters).isPartial();
   }
 
-  /** Returns whether the fingerprint after this number of events leaves out a part of the state. */
-  public static boolean isPartial(Object state, long eventCount, ValueConverters converters) {
+  /** Returns the fingerprint after this number of events, and whether it covers the whole state. */
+  public static Result compute(Object state, long eventCount, ValueConverters converters) {
     StateFingerprint fingerprint =
         new StateFingerprint(budgetAfter(eventCount), converters, FormerClasses.CURRENT);
-    fingerprint.visit(state);
-    return fingerprint.hasSkipped;
+    int hash = fingerprint.visit(state);
+    return new Result(hash, fingerprint.hasSkipped);
   }
 
   /** Records that a part of the state is left out, and returns its size as its hash. */

@@ -33,6 +33,15 @@ public record MachineState<S>(
     long eventBytes,
     long snapshotBytes,
     ValueConverters converters) {
+  /**
+   * An event, and the state that the leader has computed from it.
+   *
+   * @param changeHash the hash of what the event has changed, or nothing if the fingerprint covers
+   *     the whole state or the change is too costly to find
+   */
+  public record Transition<S>(
+      Payload event, MachineState<S> after, StateChangeHash.Result changeHash) {}
+
   /** The approximate overhead of a record, excluding its key and value. */
   private static final int RECORD_OVERHEAD_BYTES = 64;
 
@@ -104,28 +113,38 @@ public record MachineState<S>(
    * computed from it.
    */
   public MachineState<S> afterEvent(long eventOffset, Payload event, S nextState) {
+    int nextFingerprint = StateFingerprint.of(nextState, sequenceNumber + 1, converters);
+    return successor(eventOffset, event, nextState, nextFingerprint);
+  }
+
+  /**
+   * Like {@link #afterEvent}, but also computes the hash of the change, which a leader stores with
+   * the event.
+   */
+  public Transition<S> transitionTo(long eventOffset, Payload event, S nextState) {
+    StateFingerprint.Result next =
+        StateFingerprint.compute(nextState, sequenceNumber + 1, converters);
+    StateChangeHash.Result changeHash =
+        next.isPartial()
+            ? StateChangeHash.of(requireState(), nextState, converters, FormerClasses.CURRENT)
+            : StateChangeHash.Result.NONE;
+    return new Transition<>(
+        event, successor(eventOffset, event, nextState, next.hash()), changeHash);
+  }
+
+  private MachineState<S> successor(
+      long eventOffset, Payload event, S nextState, int nextFingerprint) {
     long bytes = eventBytes + RECORD_OVERHEAD_BYTES + id.length() + event.bytes().remaining();
     return new MachineState<>(
         id,
         eventOffset,
         sequenceNumber + 1,
         nextState,
-        StateFingerprint.of(nextState, sequenceNumber + 1, converters),
+        nextFingerprint,
         otherVersion,
         bytes,
         snapshotBytes,
         converters);
-  }
-
-  /**
-   * Returns the hash of what an event has changed since the previous state, or nothing if the
-   * fingerprint covers this whole state or the change is too costly to find.
-   */
-  public StateChangeHash.Result changeHashSince(MachineState<S> previous) {
-    return StateFingerprint.isPartial(requireState(), sequenceNumber, converters)
-        ? StateChangeHash.of(
-            previous.requireState(), requireState(), converters, FormerClasses.CURRENT)
-        : StateChangeHash.Result.NONE;
   }
 
   /**

@@ -12,7 +12,6 @@ import io.tidemark.machines.internal.core.model.MachineLogic;
 import io.tidemark.machines.internal.core.model.MachineRecords;
 import io.tidemark.machines.internal.core.model.MachineState;
 import io.tidemark.machines.internal.core.model.Payload;
-import io.tidemark.machines.internal.reflect.StateChangeHash;
 import io.tidemark.machines.internal.reflect.StateFingerprint;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -101,16 +100,15 @@ public final class MachineWriter<S> {
    * the resulting state.
    */
   public MachineState<S> appendEvent(
-      MachineState<S> before,
-      Payload event,
-      MachineState<S> after,
-      StateChangeHash.Result changeHash) {
+      MachineState<S> before, MachineState.Transition<S> transition) {
+    Payload event = transition.event();
+    MachineState<S> after = transition.after();
     MachineRecords.StateCheck check =
         new MachineRecords.StateCheck(
             logic.settings().version(),
             logic.settings().compatibility().sameClassesSince(),
             after.fingerprint(),
-            changeHash);
+            transition.changeHash());
     StreamLinkHeader link = new StreamLinkHeader(before.offset(), after.sequenceNumber());
     return append(after, event.bytes(), MachineRecords.eventHeaders(link, event.type(), check));
   }

@@ -266,9 +266,10 @@ class MachineInstanceTest {
     for (String id : List.of("a", "b", "a", "a")) {
       writer.appendEvent(
           MachineState.of(id, -1, 0, "", ValueConverters.NONE),
-          new Payload("", LengthPrefixedList.EMPTY),
-          MachineState.of(id, next, 1, "x", ValueConverters.NONE),
-          StateChangeHash.Result.NONE);
+          new MachineState.Transition<>(
+              new Payload("", LengthPrefixedList.EMPTY),
+              MachineState.of(id, next, 1, "x", ValueConverters.NONE),
+              StateChangeHash.Result.NONE));
     }
 
     assertEquals(List.of(0L, 2L), replaced);
