@@ -32,11 +32,14 @@ public final class CallerValueLimits {
    */
   private static final int MAX_LANGUAGE_TAG_LENGTH = 255;
 
+  /** Multiplying a byte by this number repeats it in all eight bytes of a long. */
+  private static final long EACH_BYTE = 0x0101010101010101L;
+
   private CallerValueLimits() {}
 
   /** Throws if arrays and objects are nested too deeply. The JSON need not be valid. */
   public static void checkDepth(ByteBuffer json) {
-    if (json.remaining() <= MAX_DEPTH) {
+    if (!mayExceedMaxDepth(json)) {
       return;
     }
     int depth = 0;
@@ -57,6 +60,24 @@ public final class CallerValueLimits {
             "its JSON is nested more than %s levels deep; use a flatter structure", MAX_DEPTH);
       }
     }
+  }
+
+  /**
+   * Returns false if the JSON has too few opening brackets and braces to be nested too deeply. It
+   * counts them in eight bytes at a time, which is far cheaper than keeping track of strings.
+   */
+  private static boolean mayExceedMaxDepth(ByteBuffer json) {
+    // Assume the worst for the last bytes, which do not fill a long.
+    int openings = json.remaining() % Long.BYTES;
+    int end = json.limit() - openings;
+    for (int index = json.position(); index < end && openings <= MAX_DEPTH; index += Long.BYTES) {
+      // '[' and '{' differ only in the bit 0x20, so exactly these two bytes become zero.
+      long bytes = (json.getLong(index) | (0x20 * EACH_BYTE)) ^ ('{' * EACH_BYTE);
+      // The addition carries into the highest bit of each byte that has one of its lower bits set.
+      long nonZero = ((bytes & (0x7f * EACH_BYTE)) + 0x7f * EACH_BYTE) | bytes;
+      openings += Long.bitCount(~nonZero & (EACH_BYTE << 7));
+    }
+    return openings > MAX_DEPTH;
   }
 
   /** Adds the limits to the format, if its type needs any. */
