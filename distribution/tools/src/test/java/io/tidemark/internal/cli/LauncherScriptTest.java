@@ -196,9 +196,11 @@ class LauncherScriptTest {
   }
 
   @Test
-  void a_node_does_not_use_an_aot_cache_if_a_jar_has_changed_during_the_training() throws Exception {
+  void a_node_does_not_use_an_aot_cache_if_a_jar_has_changed_during_the_training()
+      throws Exception {
     write(
-        "programs/bin/java", JAVA_THAT_WRITES_CACHES + "touch \"$JAVA_HOME/../" + TOOLS_JAR + "\"\n");
+        "programs/bin/java",
+        JAVA_THAT_WRITES_CACHES + "touch \"$JAVA_HOME/../" + TOOLS_JAR + "\"\n");
 
     assertFalse(launch("node --id 1", "").output().contains("-XX:AOTCache="));
   }
