@@ -7,6 +7,7 @@ import akka.actor.typed.ActorSystem;
 import akka.pattern.Patterns;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
+import io.tidemark.client.internal.transport.TopicLookupThrottle;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.GroupState;
 import io.tidemark.internal.dispatch.FailureCauses;
@@ -40,7 +41,7 @@ import java.util.stream.IntStream;
  * that group coordinators use.
  */
 final class GroupAdmin {
-  /** The maximum number of concurrent lookups of end offsets or topics. */
+  /** The maximum number of concurrent lookups of topics. */
   private static final int PARALLELISM = 16;
 
   /** The number of concurrent checks of positions. A check at the log's end takes 500 ms. */
@@ -179,7 +180,7 @@ final class GroupAdmin {
             Source.from(offsets)
                 .filter(it -> topicNames.containsKey(it.partition().topicId()))
                 .mapAsync(
-                    PARALLELISM,
+                    TopicLookupThrottle.CONCURRENT_READERS,
                     it -> fetchProgress(toTopicPartition(it.partition(), topicNames), it.offset()))
                 .runForeach(it -> progressByPartition.put(it.getKey(), it.getValue()), system))
         .thenApply(done -> Collections.unmodifiableSortedMap(progressByPartition));
