@@ -100,11 +100,11 @@ class FileRegionsTest {
   void reading_a_batch_again_by_offset_detects_new_damage() throws IOException {
 
     append(1, 200_000);
-    reader.batchAt(state, 0);
+    reader.randomAccess(state).batchAt(0);
 
     SegmentLogFixture.damage(files.segments(ID).get(0), 150_000);
 
-    assertThrows(DamagedLogException.class, () -> reader.batchAt(state, 0));
+    assertThrows(DamagedLogException.class, () -> reader.randomAccess(state).batchAt(0));
   }
 
   @Test

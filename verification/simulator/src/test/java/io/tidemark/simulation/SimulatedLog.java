@@ -2,6 +2,7 @@ package io.tidemark.simulation;
 
 import static io.tidemark.simulation.engine.ClusterInvariant.LOG_ACCESS_IS_CORRECT;
 
+import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogEvent.BatchesAppended;
 import io.tidemark.internal.log.LogEvent.LogRestarted;
@@ -9,6 +10,7 @@ import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.read.BatchReader;
 import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.log.read.LoadedBlock;
 import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.record.RecordBatch;
@@ -382,13 +384,12 @@ public final class SimulatedLog {
     }
   }
 
-  /**
-   * Reads a batch with the record at this offset, as a replica does for a request to read a stream.
-   */
-  RecordBatch batchAt(long offset) throws IOException {
+  /** Returns the batches as a replica reads them for one request to read a stream. */
+  StreamWalk.BatchSource randomAccess() {
     return originals != null
-        ? reader.batchAt(state(), offset)
-        : RecordBatches.parse(read(offset, offset + 1, 1)).stream().findFirst().orElse(null);
+        ? reader.randomAccess(state())
+        : offset ->
+            RecordBatches.parse(read(offset, offset + 1, 1)).stream().findFirst().orElse(null);
   }
 
   /**
@@ -418,17 +419,19 @@ public final class SimulatedLog {
     }
 
     @Override
-    public RecordBatch readIndexed(String id, OffsetSearch search) {
-      long event = findEventNear(id, search);
+    public LoadedBlock readIndexed(String id, OffsetSearch first) {
+      long event = findEventNear(id, first);
       ByteBuffer batches = batchesOf(event);
-      for (RecordSlice slice : RecordSlice.split(batches, SLICE_BYTES)) {
-        RecordBatch batch =
-            slice.batchAt(batches.slice(slice.position(), slice.length()), search.offset());
-        if (batch != null && search.matches(event, batch, isCompacted(event))) {
-          return batch;
+      return search -> {
+        for (RecordSlice slice : RecordSlice.split(batches, SLICE_BYTES)) {
+          RecordBatch batch =
+              slice.batchAt(batches.slice(slice.position(), slice.length()), search.offset());
+          if (batch != null && search.matches(event, batch, isCompacted(event))) {
+            return batch;
+          }
         }
-      }
-      return null;
+        return null;
+      };
     }
 
     private boolean isCompacted(long sequenceNr) {

@@ -320,7 +320,7 @@ public final class SimulatedReplica {
 
   private ReadStreamResponse readStream(ReplicaEffect.ReadStreamAndRespond walk) {
     try {
-      return ReadStreamResponse.of(walk.walk().readPage(log::batchAt));
+      return ReadStreamResponse.of(walk.walk().readPage(log.randomAccess()));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -1,10 +1,8 @@
 package io.tidemark.internal.log.read;
 
 import io.tidemark.internal.record.FileRegion;
-import io.tidemark.internal.record.RecordBatch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Gives direct access to the serialized events of a persistence ID in the local journal. A
@@ -49,14 +47,10 @@ public interface JournalEntrySource {
   }
 
   /**
-   * Reads the batch with the offset in one disk access. Of a large batch, it may return only the
-   * records around the offset.
-   *
-   * @return null if the index does not lead to an intact batch. The caller must then {@link #read}
-   *     the events
+   * Reads the block to which the index leads for the offset, in one disk access. If the block lacks
+   * the batch, the caller must {@link #read} the events.
    */
-  default @Nullable RecordBatch readIndexed(String persistenceId, OffsetSearch search)
-      throws IOException {
-    return null;
+  default LoadedBlock readIndexed(String persistenceId, OffsetSearch search) throws IOException {
+    return LoadedBlock.EMPTY;
   }
 }

@@ -1,6 +1,7 @@
 package io.tidemark.internal.storage.log;
 
 import io.tidemark.internal.log.LogEventCodec;
+import io.tidemark.internal.log.read.LoadedBlock;
 import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordSlice;
@@ -10,6 +11,8 @@ import io.tidemark.internal.storage.segment.IndexRow;
 import io.tidemark.internal.storage.segment.Segment;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -43,51 +46,58 @@ record IndexedBlock(Segment segment, IndexRow row) {
     return found;
   }
 
-  /**
-   * Reads the batch with the searched offset. Returns null if the block is unreadable or does not
-   * contain that batch.
-   */
-  @Nullable RecordBatch read(OffsetSearch search) {
+  /** Reads the block from the disk. The result is empty if the block is unreadable. */
+  LoadedBlock read() {
     ByteBuffer buffer = ByteBuffer.allocate(row.length());
     try {
       RecordSlice slice = row.slice();
-      return slice == null ? readEntries(search, buffer) : readSlice(slice, search, buffer);
+      return slice == null ? readEntries(buffer) : readSlice(slice, buffer);
     } catch (IOException e) {
       // Compaction or a repair may have replaced the file. If the file is really unreadable, the
       // caller's slower fallback read reports the error.
-      return null;
+      return LoadedBlock.EMPTY;
     }
   }
 
-  /**
-   * Reads a block that is a part of one large journal entry. Returns the records around the
-   * searched offset as a batch, or null if they are damaged or no longer part of the log.
-   */
-  private @Nullable RecordBatch readSlice(RecordSlice slice, OffsetSearch search, ByteBuffer buffer)
-      throws IOException {
+  /** Reads a block that is a part of one large journal entry. */
+  private LoadedBlock readSlice(RecordSlice slice, ByteBuffer buffer) throws IOException {
     segment.read(buffer, row.position() + slice.position());
-    RecordBatch batch = slice.batchAt(buffer.flip(), search.offset());
-    return batch != null && search.matches(row.sequenceNr(), batch, row.compacted()) ? batch : null;
+    buffer.flip();
+    return search -> {
+      RecordBatch batch = slice.batchAt(buffer, search.offset());
+      return batch != null && search.matches(row.sequenceNr(), batch, row.compacted())
+          ? batch
+          : null;
+    };
   }
 
-  /**
-   * Reads a block that consists of whole journal entries. Returns the batch with the searched
-   * offset, or null if none of them has it.
-   */
-  private @Nullable RecordBatch readEntries(OffsetSearch search, ByteBuffer buffer)
-      throws IOException {
+  /** Reads a block that consists of whole journal entries, up to the first damaged entry. */
+  private LoadedBlock readEntries(ByteBuffer buffer) throws IOException {
     var cursor = new EntryCursor(segment, row.position(), row.position() + row.length(), buffer);
+    if (!cursor.fillBuffer()) {
+      return LoadedBlock.EMPTY;
+    }
+    List<StoredBatch> batches = new ArrayList<>();
     while (cursor.advance()) {
       ByteBuffer event = cursor.payload();
       int position = LogEventCodec.positionOfBatches(event, 0, event.limit());
       while (position >= 0 && position < event.limit()) {
         RecordBatch batch = RecordBatch.at(event, position);
-        if (search.matches(cursor.sequenceNr(), batch, LogEventCodec.isCompacted(event, 0))) {
-          return batch;
-        }
+        batches.add(
+            new StoredBatch(cursor.sequenceNr(), batch, LogEventCodec.isCompacted(event, 0)));
         position += batch.sizeInBytes();
       }
     }
-    return null;
+    return search -> {
+      for (StoredBatch stored : batches) {
+        if (search.matches(stored.sequenceNr(), stored.batch(), stored.isCompacted())) {
+          return stored.batch();
+        }
+      }
+      return null;
+    };
   }
+
+  /** A batch together with the journal entry that contains it. */
+  private record StoredBatch(long sequenceNr, RecordBatch batch, boolean isCompacted) {}
 }

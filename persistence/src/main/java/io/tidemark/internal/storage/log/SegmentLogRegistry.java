@@ -2,8 +2,8 @@ package io.tidemark.internal.storage.log;
 
 import io.tidemark.common.StorageMetrics;
 import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.log.read.LoadedBlock;
 import io.tidemark.internal.log.read.OffsetSearch;
-import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.storage.directory.LogFolderManifest;
 import io.tidemark.internal.storage.files.DiskOperation;
 import io.tidemark.internal.storage.files.DurableFiles;
@@ -140,14 +140,13 @@ public final class SegmentLogRegistry implements JournalEntrySource {
   }
 
   @Override
-  public @Nullable RecordBatch readIndexed(String persistenceId, OffsetSearch search)
-      throws IOException {
+  public LoadedBlock readIndexed(String persistenceId, OffsetSearch search) throws IOException {
     LogView view = log(persistenceId).view();
     IndexedBlock block =
         search.fromSequenceNr() <= view.deletedSequenceNr()
             ? null
             : IndexedBlock.find(view, search);
-    return block == null ? null : block.read(search);
+    return block == null ? LoadedBlock.EMPTY : block.read();
   }
 
   /**

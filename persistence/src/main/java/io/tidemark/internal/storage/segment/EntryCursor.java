@@ -44,6 +44,14 @@ public final class EntryCursor {
     this.chunk = buffer.limit(0);
   }
 
+  /**
+   * Reads as much as the buffer holds. If the buffer has room for all bytes up to the limit, the
+   * entries' payloads then stay valid when the cursor moves. Returns false if the file ends early.
+   */
+  public boolean fillBuffer() throws IOException {
+    return ensureBuffered((int) Math.min(chunk.capacity(), limit - position));
+  }
+
   /** Reduces the read-ahead, for a reader that stops after a few entries. */
   public void reduceReadAhead() {
     readAheadBytes = SMALL_READ_AHEAD_BYTES;

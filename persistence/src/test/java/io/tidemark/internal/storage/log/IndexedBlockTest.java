@@ -9,6 +9,8 @@ import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogFixtures;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.read.BatchReader;
+import io.tidemark.internal.log.read.JournalEntrySource;
+import io.tidemark.internal.log.read.LoadedBlock;
 import io.tidemark.internal.log.read.OffsetSearch;
 import io.tidemark.internal.record.ParsedBatches;
 import io.tidemark.internal.record.Record;
@@ -16,6 +18,7 @@ import io.tidemark.internal.record.RecordBatch;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.RecordBatches;
 import io.tidemark.internal.storage.segment.IndexFile;
+import io.tidemark.internal.storage.segment.IndexRow;
 import io.tidemark.internal.storage.segment.SegmentFiles;
 import io.tidemark.internal.storage.segment.SegmentSizes;
 import io.tidemark.jvm.Seeds;
@@ -105,7 +108,7 @@ class IndexedBlockTest {
         OffsetSearch search = OffsetSearch.of(state, record.offset());
         IndexedBlock block = IndexedBlock.find(logs.log(ID).view(), search);
         assertThat(block.row().length()).isLessThanOrEqualTo(16 << 10);
-        assertThat(block.read(search).records()).contains(record);
+        assertThat(block.read().find(search).records()).contains(record);
       }
     }
   }
@@ -114,6 +117,36 @@ class IndexedBlockTest {
     return SegmentLogFixture.segmentsIn(logs.folder(ID)).stream()
         .map(SegmentFiles::indexFileOf)
         .toList();
+  }
+
+  @Test
+  void reading_neighbouring_records_backwards_loads_each_block_once_and_no_truncated_batch()
+      throws IOException {
+    append(1_000);
+    List<IndexRow> loadedRows = new ArrayList<>();
+    JournalEntrySource counting =
+        new JournalEntrySource() {
+          @Override
+          public void read(String id, long fromSequenceNr, Visitor visitor) {
+            throw new AssertionError("the index leads to every record");
+          }
+
+          @Override
+          public LoadedBlock readIndexed(String id, OffsetSearch search) throws IOException {
+            loadedRows.add(IndexedBlock.find(logs.log(id).view(), search).row());
+            return logs.readIndexed(id, search);
+          }
+        };
+    var batches = new BatchReader(counting, ID).randomAccess(state);
+
+    for (RecordBatch batch : expected.reversed()) {
+      for (Record record : batch.records().reversed()) {
+        assertThat(batches.batchAt(record.offset()).records()).contains(record);
+      }
+    }
+
+    assertThat(loadedRows.stream().map(it -> List.of(it.sequenceNr(), it.firstOffset())))
+        .doesNotHaveDuplicates();
   }
 
   @Test
@@ -179,7 +212,7 @@ class IndexedBlockTest {
 
     BatchReader reader = new BatchReader(logs, ID);
     for (RecordBatch batch : expected) {
-      assertThat(reader.batchAt(state, batch.baseOffset()).records())
+      assertThat(reader.randomAccess(state).batchAt(batch.baseOffset()).records())
           .contains(batch.records().get(0));
     }
 

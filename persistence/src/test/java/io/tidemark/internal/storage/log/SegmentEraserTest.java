@@ -289,8 +289,8 @@ class SegmentEraserTest {
     deleteAndErase(6);
 
     assertThat(reader.read(older, 0, 8, 1 << 20).remaining()).isZero();
-    assertThat(reader.batchAt(older, 5)).isNull();
-    assertThat(reader.batchAt(older, 6)).isNotNull();
+    assertThat(reader.randomAccess(older).batchAt(5)).isNull();
+    assertThat(reader.randomAccess(older).batchAt(6)).isNotNull();
   }
 
   @Test

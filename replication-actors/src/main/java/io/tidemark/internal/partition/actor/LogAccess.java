@@ -322,7 +322,7 @@ public final class LogAccess {
    * the actor's.
    */
   CompletionStage<ReadStreamResponse> read(ReplicaEffect.ReadStreamAndRespond read) {
-    StreamWalk.BatchSource batches = offset -> reader.batchAt(read.log(), offset);
+    StreamWalk.BatchSource batches = reader.randomAccess(read.log());
     return queueSharedRead(
             reads.streams,
             DiskRead.of(read),
