@@ -21,6 +21,9 @@ import io.tidemark.internal.entityjournal.EntityHeads;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.store.EntityIncarnation;
 import io.tidemark.internal.entityjournal.store.EventReplay;
+import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudgetExtension;
+import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import java.time.Duration;
@@ -56,6 +59,9 @@ public final class JournalPlugin extends AbstractActor {
       system.settings().config().hasPath("akka.persistence.publish-plugin-commands")
           && system.settings().config().getBoolean("akka.persistence.publish-plugin-commands");
   private final PerEntitySequencer sequencer = new PerEntitySequencer();
+  private final MemoryAccount keptPages =
+      MemoryBudgetExtension.of(system).open(MemoryCategory.READS, "recoveries");
+  private final ReplayMemory replayMemory = new ReplayMemory(keptPages);
   private final JournalStores stores;
   private final PersistentEventConverter converter;
 
@@ -73,6 +79,11 @@ public final class JournalPlugin extends AbstractActor {
   @Override
   public void preStart() {
     FatalFailureMonitor.get(context().system()).watch(self());
+  }
+
+  @Override
+  public void postStop() {
+    keptPages.close();
   }
 
   @Override
@@ -181,9 +192,7 @@ public final class JournalPlugin extends AbstractActor {
                 stores
                     .call(
                         started ->
-                            replayPages(
-                                request,
-                                recovery,
+                            replayMemory.run(
                                 started
                                     .events()
                                     .replay(
@@ -191,8 +200,13 @@ public final class JournalPlugin extends AbstractActor {
                                         head,
                                         fromSequenceNr,
                                         request.toSequenceNr()),
-                                request.max(),
-                                Integer.MAX_VALUE))
+                                replay ->
+                                    replayPages(
+                                        request,
+                                        recovery,
+                                        replay,
+                                        request.max(),
+                                        Integer.MAX_VALUE)))
                     .thenApply(done -> head.sequenceNr()))
         .handle(
             (highestSequenceNr, failure) ->

@@ -5,6 +5,7 @@ import io.tidemark.common.JournalException;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.format.StreamPage;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.record.Record;
 import io.tidemark.internal.stream.StreamHead;
@@ -14,6 +15,7 @@ import java.util.Deque;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,14 +24,21 @@ import org.jspecify.annotations.Nullable;
  * <p>Each record links only to the entity's previous record, and a long history may not fit into
  * memory. This class therefore first follows the links backwards and notes where each page begins,
  * and then reads the pages again from oldest to newest. A typical history fits into one page, which
- * is read only once.
+ * is read only once. So are the pages that the caller has memory to keep.
  */
 public final class EventReplay {
   private final EntityStream stream;
   private final long toSequenceNr;
 
+  /**
+   * A page that has been located.
+   *
+   * @param content the page's records, or null if they must be read again
+   */
+  private record LocatedPage(StreamWalk walk, @Nullable StreamPage content) {}
+
   /** The pages that are left, the oldest first. */
-  private final Deque<StreamWalk> remainingPages = new ArrayDeque<>();
+  private final Deque<LocatedPage> remainingPages = new ArrayDeque<>();
 
   /** The rest of the current page, the oldest first. Its large writes are loaded one at a time. */
   private final Deque<Record> unreadRecords = new ArrayDeque<>();
@@ -44,6 +53,7 @@ public final class EventReplay {
   private long lastOffset;
 
   private int pageBytes = EntityStream.PAGE_BYTES;
+  private IntPredicate tryReserve = _ -> false;
 
   /** The lowest sequence number that has yet to be returned. */
   private long fromSequenceNr;
@@ -65,6 +75,18 @@ public final class EventReplay {
   /** Sets the page size. Call this before reading the first page. */
   public EventReplay withPageBytes(int bytes) {
     pageBytes = bytes;
+    return this;
+  }
+
+  /**
+   * Keeps located pages in memory instead of reading them twice. Call this before reading the first
+   * page.
+   *
+   * @param tryReserve reserves this many bytes for a page, or returns false if there is no room.
+   *     The caller releases the bytes when it has finished with this replay
+   */
+  public EventReplay keepingPages(IntPredicate tryReserve) {
+    this.tryReserve = tryReserve;
     return this;
   }
 
@@ -109,8 +131,15 @@ public final class EventReplay {
   }
 
   private CompletionStage<List<StoredEvent>> readNextPage() {
+    LocatedPage located = remainingPages.remove();
+    StreamPage kept = located.content();
+    if (kept != null) {
+      // A malformed record must fail the stage, as it does in a page that is read again.
+      return CompletableFuture.completedFuture(kept)
+          .thenApply(it -> beginPage(stream.recordsOf(it)));
+    }
     return stream
-        .readPage(remainingPages.remove())
+        .readPage(located.walk())
         .thenCompose(
             page -> {
               if (page.next() >= 0) {
@@ -180,9 +209,11 @@ public final class EventReplay {
                   it -> deletedToSequenceNr = Math.max(deletedToSequenceNr, deletionBoundOf(it)));
               if (page.next() >= 0) {
                 long oldestOffset = records.get(records.size() - 1).offset();
-                remainingPages.push(
+                var samePage =
                     new StreamWalk(
-                        walk.offset(), oldestOffset, 0, Integer.MAX_VALUE, Integer.MAX_VALUE));
+                        walk.offset(), oldestOffset, 0, Integer.MAX_VALUE, Integer.MAX_VALUE);
+                boolean isKept = tryReserve.test(page.batch().capacity());
+                remainingPages.push(new LocatedPage(samePage, isKept ? page : null));
                 return locatePages(walk.after(page));
               }
               // The caller already has earlier events, so continuing would leave a silent gap.
