@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class PartitionTailReader {
   /**
-   * The pause between reads, which batches records under load. An idle reader gets the next record
-   * at once.
+   * The pause between reads, which batches records under load. {@link TailReadPacer} decides when
+   * to skip it.
    */
   private static final Duration READ_INTERVAL = Duration.ofMillis(20);
 
@@ -43,6 +43,7 @@ final class PartitionTailReader {
   private final int partition;
   private final ScanPort port;
   private final QueryBufferBudget buffers;
+  private final TailReadPacer pacer = new TailReadPacer();
   private final Set<QueryCursor> attached = new LinkedHashSet<>();
   private final Map<IndexKey, Set<QueryCursor>> byIndexKey = new HashMap<>();
 
@@ -144,7 +145,7 @@ final class PartitionTailReader {
     groupByCursor(page).forEach((cursor, records) -> deliver(cursor, records, page));
     position = page.next();
     buffers.evictToLimit();
-    if (page.isCut()) {
+    if (page.isCut() || !pacer.pausesAfter(page.entries().size())) {
       readNextPage();
     } else {
       port.schedule(READ_INTERVAL, this::readNextPage);
