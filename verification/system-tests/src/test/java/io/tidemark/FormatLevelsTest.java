@@ -16,6 +16,7 @@ import io.tidemark.internal.entityjournal.JournalCommand;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
+import io.tidemark.internal.entityjournal.WaypointQuery;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.TopicName;
@@ -104,6 +105,7 @@ class FormatLevelsTest {
           JournalRecord.class,
           ScanRequest.class,
           ScanPage.class,
+          WaypointQuery.class,
           NodeReport.class);
 
   /** Stored types that no message contains. Classes of their own encode most of them. */

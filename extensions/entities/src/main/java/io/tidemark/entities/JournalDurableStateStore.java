@@ -46,6 +46,7 @@ final class JournalDurableStateStore
   private final ActorSystem<?> system;
   private final JournalStores stores;
   private final DurableStateOperations operations;
+  private final PersistenceIdSources persistenceIds;
 
   private final PayloadSerialization payloads;
 
@@ -53,6 +54,7 @@ final class JournalDurableStateStore
     this.system = stores.system();
     this.stores = stores;
     this.operations = new DurableStateOperations(stores);
+    this.persistenceIds = new PersistenceIdSources(stores, StreamId.Kind.STATE);
 
     this.payloads = new PayloadSerialization(system);
   }
@@ -143,7 +145,7 @@ final class JournalDurableStateStore
   /** Lists the IDs of durable states, including deleted states, which keep their revision. */
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
-    return new PersistenceIdSources(stores, StreamId.Kind.STATE).pageOfIds(afterId, limit);
+    return persistenceIds.pageOfIds(afterId, limit);
   }
 
   /**

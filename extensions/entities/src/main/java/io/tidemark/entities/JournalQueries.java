@@ -91,12 +91,14 @@ public class JournalQueries
   private final ActorSystem<?> system;
   private final JournalStores stores;
   private final JournalSources sources;
+  private final PersistenceIdSources persistenceIds;
   private final EventEnvelopeFactory envelopes;
 
   JournalQueries(JournalStores stores, JournalPluginSettings settings) {
     this.system = stores.system();
     this.stores = stores;
     this.sources = new JournalSources(stores);
+    this.persistenceIds = new PersistenceIdSources(stores, StreamId.Kind.EVENTS);
     this.envelopes = new EventEnvelopeFactory(system, settings);
   }
 
@@ -278,7 +280,7 @@ public class JournalQueries
               Function<S, E> transform) {
     return new OffsetQuery(
             stores,
-            eventsAndSnapshotsFilter(entityType).inSlices(minSlice, maxSlice),
+            eventsAndSnapshotsFilter(entityType, offset).inSlices(minSlice, maxSlice),
             offset,
             QueryMode.CURRENT)
         .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::convert);
@@ -295,16 +297,21 @@ public class JournalQueries
               Function<S, E> transform) {
     return new OffsetQuery(
             stores,
-            eventsAndSnapshotsFilter(entityType).inSlices(minSlice, maxSlice),
+            eventsAndSnapshotsFilter(entityType, offset).inSlices(minSlice, maxSlice),
             offset,
             QueryMode.LIVE)
         .source(() -> new FromSnapshotsQuery<>(stores, envelopes, transform)::convert);
   }
 
-  private static ScanFilter eventsAndSnapshotsFilter(String entityType) {
-    return ScanFilter.of(
-        IndexKey.type(StreamId.Kind.EVENTS, entityType),
-        IndexKey.type(StreamId.Kind.SNAPSHOTS, entityType));
+  private static ScanFilter eventsAndSnapshotsFilter(String entityType, Offset offset) {
+    ScanFilter filter =
+        ScanFilter.of(
+            IndexKey.type(StreamId.Kind.EVENTS, entityType),
+            IndexKey.type(StreamId.Kind.SNAPSHOTS, entityType));
+    // A query from a time must see the timestamps of the events that a snapshot replaces.
+    return offset instanceof akka.persistence.query.TimestampOffset
+        ? filter
+        : filter.withSnapshotHints();
   }
 
   /**
@@ -378,19 +385,20 @@ public class JournalQueries
    */
   @Override
   public Source<String, NotUsed> currentPersistenceIds() {
-    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).allIds(QueryMode.CURRENT);
+    return persistenceIds.allIds(QueryMode.CURRENT);
   }
 
   /**
-   * Emits one page of persistence IDs, sorted by {@link String#compareTo}. Each page scans the log,
-   * so prefer large pages.
+   * Emits one page of persistence IDs, sorted by {@link String#compareTo}. The first request scans
+   * the log. The node then keeps the sorted IDs for a minute after each request, so that further
+   * pages read only the records that were written meanwhile.
    *
    * @param afterId the last ID of the previous page, or empty for the first page
    * @param limit the maximum number of IDs
    */
   @Override
   public Source<String, NotUsed> currentPersistenceIds(Optional<String> afterId, long limit) {
-    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).pageOfIds(afterId, limit);
+    return persistenceIds.pageOfIds(afterId, limit);
   }
 
   /**
@@ -399,7 +407,7 @@ public class JournalQueries
    */
   @Override
   public Source<String, NotUsed> persistenceIds() {
-    return new PersistenceIdSources(stores, StreamId.Kind.EVENTS).allIds(QueryMode.LIVE);
+    return persistenceIds.allIds(QueryMode.LIVE);
   }
 
   /**

@@ -99,16 +99,11 @@ record OffsetQuery(JournalStores stores, ScanFilter filter, Offset startOffset, 
                 sourceFromOffset(start, () -> skipUntilStartTime(time, converterFactory.get())));
   }
 
-  /**
-   * Scans past the records that precede the start time in each partition, and emits the resulting
-   * offset.
-   */
+  /** Emits the offset that follows the records before the start time in each partition. */
   private Source<JournalOffset, NotUsed> findOffsetAt(QueryStartTime time) {
     JournalOffset beginning = startOf(Offset.noOffset());
-    return time.recordsBefore(filter, beginning.startPositions().keySet())
-        .fold(
-            beginning,
-            (start, older) -> start.withPosition(older.partition(), older.nextPosition(), 0));
+    return time.startPositions(filter, beginning.startPositions().keySet())
+        .fold(beginning, (start, found) -> start.withPosition(found.first(), found.second(), 0));
   }
 
   /**

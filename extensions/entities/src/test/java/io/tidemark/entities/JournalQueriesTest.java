@@ -46,6 +46,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NoSuchElementException;
 import java.util.Optional;
+import java.util.Random;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -362,6 +363,24 @@ class JournalQueriesTest {
         result(FutureConverters.asJava(inScala.loadEnvelope("Paged|a", 2).failed())));
   }
 
+  @Test
+  @Tag("long")
+  void a_page_of_persistence_ids_reflects_the_writes_and_purges_since_the_previous_page() {
+    List.of("Kept|b", "Kept|d", "Kept|f").forEach(it -> Notebook.of(it).write("a"));
+    Source<String, NotUsed> page = queries.currentPersistenceIds(Optional.of("Kept|"), 3);
+    assertEquals(List.of("Kept|b", "Kept|d", "Kept|f"), all(page));
+
+    Notebook.of("Kept|a").write("a").deleteEventsTo(1);
+    result(ReplicatedJournal.get(system).purge("Kept|d"));
+    assertEquals(List.of("Kept|a", "Kept|b", "Kept|f"), all(page));
+
+    result(ReplicatedJournal.get(system).purge("Kept|b"));
+    Notebook.of("Kept|d").write("again");
+    SharedNode.compact(SharedNode.kit);
+    assertEquals(List.of("Kept|a", "Kept|d", "Kept|f"), all(page));
+    assertEquals(List.of(), all(queries.currentPersistenceIds(Optional.empty(), 0)));
+  }
+
   // <!-- akka -->
   @ParameterizedTest
   @ValueSource(
@@ -401,6 +420,59 @@ class JournalQueriesTest {
 
     assertMessageContains(failureOf(query.run(system)), "Gap|1", "up to 2 were deleted");
     assertEquals(List.of("ab", "c"), all(query.map(it -> it.event())));
+  }
+
+  private Source<akka.persistence.query.typed.EventEnvelope<Object>, NotUsed> fromSnapshots(
+      String type, Offset offset) {
+    return queries.currentEventsBySlicesStartingFromSnapshots(type, 0, 1023, offset, it -> it);
+  }
+
+  @Test
+  @Tag("long")
+  void a_query_from_snapshots_emits_the_same_elements_when_it_resumes_after_any_element() {
+    Random random = new Random(1);
+    List<Notebook> notebooks =
+        IntStream.range(0, 12).mapToObj(it -> Notebook.of("Mix|" + it * 16)).toList();
+    Map<Integer, List<Object>> expected = new HashMap<>();
+    for (int step = 0; step < 200; step++) {
+      int entity = random.nextInt(notebooks.size());
+      if (expected.containsKey(entity) && random.nextInt(5) == 0) {
+        String snapshot = "snapshot " + step + " ".repeat(random.nextInt(6) == 0 ? 140_000 : 0);
+        notebooks.get(entity).storeSnapshot(snapshot);
+        expected.put(entity, new ArrayList<>(List.of(snapshot)));
+      } else {
+        List<String> events = List.of(step + "a", step + "b").subList(random.nextInt(2), 2);
+        notebooks.get(entity).write(events.toArray());
+        expected.computeIfAbsent(entity, _ -> new ArrayList<>()).addAll(events);
+      }
+    }
+
+    Map<Integer, List<Object>> resumed = new HashMap<>();
+    var next = all(fromSnapshots("Mix", Offset.noOffset()).take(1));
+    for (; !next.isEmpty(); next = all(fromSnapshots("Mix", next.getFirst().offset()).take(1))) {
+      addTo(resumed, next.getFirst());
+    }
+    Map<Integer, List<Object>> atOnce = new HashMap<>();
+    all(fromSnapshots("Mix", Offset.noOffset())).forEach(it -> addTo(atOnce, it));
+
+    assertEquals(expected, atOnce);
+    assertEquals(expected, resumed);
+  }
+
+  private static void addTo(
+      Map<Integer, List<Object>> byEntity, akka.persistence.query.typed.EventEnvelope<Object> it) {
+    int entity = Integer.parseInt(it.persistenceId().substring("Mix|".length())) / 16;
+    byEntity.computeIfAbsent(entity, _ -> new ArrayList<>()).add(it.event());
+  }
+
+  @Test
+  void a_query_that_resumes_within_a_write_emits_a_snapshot_that_has_replaced_the_write() {
+    Notebook notebook = Notebook.of("Within|1").write("a", "b", "c");
+    Offset afterSecond = all(fromSnapshots("Within", Offset.noOffset())).get(1).offset();
+
+    notebook.storeSnapshot("abc");
+
+    assertEquals(List.of("abc"), all(fromSnapshots("Within", afterSecond).map(it -> it.event())));
   }
 
   @Test

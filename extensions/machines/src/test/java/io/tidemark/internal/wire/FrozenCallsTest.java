@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class FrozenCallsTest {
   private static final Path FILE = Path.of("src/test/resources/formats/0.1.0.txt");
 
-  private final Samples samples = new Samples(null);
+  private final Samples samples = new Samples(null).withoutLaterLists();
   private final List<String> lines = new ArrayList<>();
 
   @Test

@@ -5,7 +5,9 @@ import io.tidemark.common.JournalException;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replica's response to a {@link ScanRequest}, with which a query such as {@code eventsByTag}
@@ -63,7 +65,31 @@ public record ScanPage(
         .writeVarlong(lastEntry)
         .writeVarlong(lastPurge)
         .writeVarlong(cleanedTo);
-    return out.writeList(entries, ScannedRecord::write).toBuffer();
+    out.writeList(entries, ScannedRecord::write);
+    // The hints follow all entries, because an entry has no length behind which to add a field.
+    if (entries.stream().anyMatch(it -> it.snapshotHint() != null)) {
+      for (ScannedRecord entry : entries) {
+        SnapshotHint hint = entry.snapshotHint();
+        out.writeVarlong(hint == null ? 0 : 1);
+        if (hint != null) {
+          hint.write(out);
+        }
+      }
+    }
+    return out.toBuffer();
+  }
+
+  /** Returns a copy with other entries, which ends before a position if one is given. */
+  public ScanPage withEntries(List<ScannedRecord> newEntries, @Nullable LogPosition cutAt) {
+    return new ScanPage(
+        diverges,
+        isCut || cutAt != null,
+        cutAt == null ? next : cutAt,
+        end,
+        lastEntry,
+        lastPurge,
+        cleanedTo,
+        newEntries);
   }
 
   /**
@@ -85,6 +111,18 @@ public record ScanPage(
         in.readVarlong(),
         in.readVarlong(),
         in.readVarlong(),
-        in.readList(ScannedRecord::read));
+        readEntries(in));
+  }
+
+  private static List<ScannedRecord> readEntries(FieldReader in) {
+    List<ScannedRecord> entries = in.readList(ScannedRecord::read);
+    if (!in.remainingBytes().hasRemaining()) {
+      return entries;
+    }
+    List<ScannedRecord> withHints = new ArrayList<>(entries.size());
+    for (ScannedRecord entry : entries) {
+      withHints.add(in.readVarlong() == 1 ? entry.with(SnapshotHint.read(in)) : entry);
+    }
+    return withHints;
   }
 }

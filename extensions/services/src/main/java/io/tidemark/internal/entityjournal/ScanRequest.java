@@ -3,6 +3,7 @@ package io.tidemark.internal.entityjournal;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import java.nio.ByteBuffer;
+import java.util.stream.Stream;
 
 /**
  * Asks a replica of the replicated journal for the next records of its partition that match a
@@ -54,11 +55,15 @@ public record ScanRequest(
     out.writeVarlong(filter.minSlice())
         .writeVarlong(filter.maxSlice())
         .writeVarlong(filter.needsValues() ? 1 : 0);
-    return from.write(out)
-        .writeVarlong(until)
-        .writeVarlong(maxBytes)
-        .writeVarlong(findsLastPurge ? 1 : 0)
-        .toBuffer();
+    from.write(out).writeVarlong(until).writeVarlong(maxBytes).writeVarlong(findsLastPurge ? 1 : 0);
+    // These fields come last, where a replica that does not know them ignores them.
+    if (filter.minTimestamp() != null || filter.snapshotHintRange() != null) {
+      out.writeList(Stream.ofNullable(filter.minTimestamp()).toList(), FieldWriter::writeVarlong);
+      out.writeList(
+          Stream.ofNullable(filter.snapshotHintRange()).toList(),
+          (rangeOut, range) -> rangeOut.writeVarlong(range.start()).writeVarlong(range.end()));
+    }
+    return out.toBuffer();
   }
 
   /**
@@ -76,11 +81,19 @@ public record ScanRequest(
             (int) in.readVarlong(),
             (int) in.readVarlong(),
             in.readVarlong() == 1);
-    return new ScanRequest(
-        filter,
-        LogPosition.read(in),
-        in.readVarlong(),
-        (int) in.readVarlong(),
-        in.readVarlong() == 1);
+    LogPosition from = LogPosition.read(in);
+    long until = in.readVarlong();
+    int maxBytes = (int) in.readVarlong();
+    boolean findsLastPurge = in.readVarlong() == 1;
+    if (in.remainingBytes().hasRemaining()) {
+      for (long timestamp : in.readList(FieldReader::readVarlong)) {
+        filter = filter.withMinTimestamp(timestamp);
+      }
+      for (QueryRange range :
+          in.readList(it -> new QueryRange(it.readVarlong(), it.readVarlong()))) {
+        filter = filter.withSnapshotHints().forQuery(range);
+      }
+    }
+    return new ScanRequest(filter, from, until, maxBytes, findsLastPurge);
   }
 }

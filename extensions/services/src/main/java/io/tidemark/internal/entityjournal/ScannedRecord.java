@@ -6,7 +6,9 @@ import io.tidemark.common.Header;
 import io.tidemark.internal.format.FieldReader;
 import io.tidemark.internal.format.FieldWriter;
 import io.tidemark.internal.format.StreamLinkHeader;
+import io.tidemark.internal.protocol.MayBeNull;
 import io.tidemark.internal.record.Record;
+import io.tidemark.internal.version.SinceFeatureLevel;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,9 +25,17 @@ import org.jspecify.annotations.Nullable;
  *     record
  * @param value the encoded events or state, or empty if there is no payload to return. For the
  *     purge of a durable state, it encodes a deletion, so that queries report the state as deleted
+ * @param snapshotHint null unless the query has asked for hints and the replica has one
  */
 public record ScannedRecord(
-    StreamId id, long offset, int epoch, StreamLinkHeader link, Status status, ByteBuffer value) {
+    StreamId id,
+    long offset,
+    int epoch,
+    StreamLinkHeader link,
+    Status status,
+    ByteBuffer value,
+    @MayBeNull @SinceFeatureLevel(value = 2, ignorable = true)
+        @Nullable SnapshotHint snapshotHint) {
   /**
    * The header in which the tombstone of a purged durable state describes the deletion to queries.
    */
@@ -66,7 +76,7 @@ public record ScannedRecord(
         record.value() == null ? null : StreamLinkHeader.findIn(record.headers());
     if (link != null) {
       return new ScannedRecord(
-          id, record.offset(), epoch, link, Status.VALID, record.requireValue());
+          id, record.offset(), epoch, link, Status.VALID, record.requireValue(), null);
     }
     ByteBuffer deletion = NO_VALUE;
     for (Header header : record.headers()) {
@@ -86,11 +96,15 @@ public record ScannedRecord(
    */
   public static ScannedRecord purge(StreamId id, long offset, int epoch, ByteBuffer deletion) {
     return new ScannedRecord(
-        id, offset, epoch, new StreamLinkHeader(-1, 0), Status.PURGE, deletion);
+        id, offset, epoch, new StreamLinkHeader(-1, 0), Status.PURGE, deletion, null);
   }
 
   public ScannedRecord with(Status newStatus, ByteBuffer newValue) {
-    return new ScannedRecord(id, offset, epoch, link, newStatus, newValue);
+    return new ScannedRecord(id, offset, epoch, link, newStatus, newValue, snapshotHint);
+  }
+
+  public ScannedRecord with(SnapshotHint hint) {
+    return new ScannedRecord(id, offset, epoch, link, status, value, hint);
   }
 
   public boolean isPurge() {
@@ -102,9 +116,22 @@ public record ScannedRecord(
     return value.hasRemaining() ? JournalRecord.decode(value) : null;
   }
 
+  /**
+   * Decodes the value, or returns null if it is empty or malformed. The leader does not validate
+   * values, so a malformed one must not crash every replica. Only the readers of this entity fail.
+   */
+  public @Nullable JournalRecord tryDecodeValue() {
+    try {
+      return decodeValue();
+    } catch (IllegalArgumentException e) {
+      return null;
+    }
+  }
+
   /** Estimates this record's heap usage. The estimate exceeds its encoded size. */
   public int estimatedHeapBytes() {
-    return HEAP_OVERHEAD_BYTES + 3 * id.persistenceId().length() + value.remaining();
+    int hintBytes = snapshotHint == null ? 0 : snapshotHint.estimatedHeapBytes();
+    return HEAP_OVERHEAD_BYTES + 3 * id.persistenceId().length() + value.remaining() + hintBytes;
   }
 
   /**
@@ -112,14 +139,11 @@ public record ScannedRecord(
    * incomplete snapshot or large value have none.
    */
   public List<IndexKey> indexKeys() {
-    JournalRecord content;
-    try {
-      content = decodeValue();
-    } catch (IllegalArgumentException e) {
-      // The leader does not validate values, so a malformed one must not crash every replica. Only
-      // the readers of this entity fail.
-      content = null;
-    }
+    return indexKeys(tryDecodeValue());
+  }
+
+  /** Like {@link #indexKeys()}, for a caller that has the result of {@link #tryDecodeValue}. */
+  public List<IndexKey> indexKeys(@Nullable JournalRecord content) {
     if (content instanceof JournalRecord.LargeValuePart
         || (content instanceof JournalRecord.SnapshotPart part && !part.isLast())) {
       return List.of();
@@ -161,7 +185,8 @@ public record ScannedRecord(
         (int) in.readVarlong(),
         new StreamLinkHeader(in.readVarlong(), in.readVarlong()),
         Status.valueOf(in.readString()),
-        copyOf(in.readBytes()));
+        copyOf(in.readBytes()),
+        null);
   }
 
   /** Copies a value, because a slice would keep the whole response buffer in memory. */

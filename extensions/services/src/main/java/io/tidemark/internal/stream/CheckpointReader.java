@@ -15,11 +15,16 @@ import java.util.function.Consumer;
 public final class CheckpointReader {
   public final FieldReader fields;
   public final FieldReader bulk;
+
+  /** The section that {@link #requireEnd} does not check, so that a release may ignore it. */
+  public final FieldReader sample;
+
   private final Iterator<StreamIndex> indexes;
 
   public CheckpointReader(StateCheckpoint checkpoint) {
     this.fields = new FieldReader(checkpoint.fields());
     this.bulk = new FieldReader(checkpoint.bulk());
+    this.sample = new FieldReader(checkpoint.sample());
     this.indexes = checkpoint.indexes().iterator();
   }
 

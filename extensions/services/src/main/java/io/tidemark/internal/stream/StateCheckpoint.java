@@ -25,7 +25,8 @@ import java.util.zip.CheckedOutputStream;
  * @param bulk the encoded data that grows with the number of entities or state machines, such as
  *     lists of IDs
  * @param sample the states of some state machines, with which the next release of the application
- *     compares its own. It is the only part that is read by code with another schema
+ *     compares its own. It is the only part that is read by code with another schema. A journal
+ *     stores its optional indexes here
  * @param indexes the hash tables that map each key to its latest record
  */
 public record StateCheckpoint(

@@ -1,15 +1,19 @@
 package io.tidemark.internal.stream;
 
 import io.tidemark.internal.log.compaction.KeyHash;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 import java.nio.LongBuffer;
 import java.util.Arrays;
 import java.util.UUID;
 import java.util.function.Consumer;
 import java.util.function.LongBinaryOperator;
+import java.util.function.Predicate;
 
 /**
  * Maps each key in a partition, such as an entity's ID, to the offset and sequence number of the
@@ -62,11 +66,7 @@ public final class StreamIndex {
    */
   public StreamHead get(ByteBuffer key) {
     int position = findSlot(key);
-    if (isFree(position)) {
-      return StreamHead.NONE;
-    }
-    return new StreamHead(
-        table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1);
+    return isFree(position) ? StreamHead.NONE : headAt(position);
   }
 
   /**
@@ -115,13 +115,28 @@ public final class StreamIndex {
     }
   }
 
+  /** Removes all entries that match. This takes time in proportion to the table's size. */
+  public void removeIf(Predicate<StreamHead> matches) {
+    for (int position = 0; position < table.length; position += LONGS_PER_SLOT) {
+      if (!isFree(position) && matches.test(headAt(position))) {
+        Arrays.fill(table, position, position + LONGS_PER_SLOT, 0);
+        size--;
+      }
+    }
+    // Insert the other entries again, or a lookup could stop early at a freed slot.
+    resize(slotCount());
+  }
+
+  private StreamHead headAt(int position) {
+    return new StreamHead(
+        table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1);
+  }
+
   /** Visits all entries, in no order. */
   public void forEach(Consumer<StreamHead> visitor) {
     for (int position = 0; position < table.length; position += LONGS_PER_SLOT) {
       if (!isFree(position)) {
-        visitor.accept(
-            new StreamHead(
-                table[position + SEQUENCE_NR_FIELD], table[position + END_OFFSET_FIELD] - 1));
+        visitor.accept(headAt(position));
       }
     }
   }
@@ -181,6 +196,36 @@ public final class StreamIndex {
       }
     }
     out.write(chunk.array(), 0, words.position() * Long.BYTES);
+  }
+
+  /** Encodes the index for a checkpoint's section, instead of its list of indexes. */
+  public ByteBuffer encode() {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    try {
+      write(new DataOutputStream(bytes));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return ByteBuffer.wrap(bytes.toByteArray());
+  }
+
+  /**
+   * Decodes the result of {@link #encode}.
+   *
+   * @throws IllegalArgumentException if the bytes are malformed
+   */
+  public static StreamIndex decode(ByteBuffer encoded) {
+    byte[] bytes = new byte[encoded.remaining()];
+    encoded.duplicate().get(bytes);
+    try (DataInputStream in = new DataInputStream(new ByteArrayInputStream(bytes))) {
+      int entries = in.readInt();
+      if (entries < 0 || entries > bytes.length / ENTRY_BYTES) {
+        throw new IOException("%s bytes cannot have %s entries".formatted(bytes.length, entries));
+      }
+      return read(in, entries);
+    } catch (IOException e) {
+      throw new IllegalArgumentException("an index is malformed: " + e, e);
+    }
   }
 
   /** Reads what {@link #write} has written after the number of entries. */

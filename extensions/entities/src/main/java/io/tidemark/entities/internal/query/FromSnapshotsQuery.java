@@ -11,7 +11,9 @@ import io.tidemark.entities.internal.journal.JournalStores;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.JournalRecord.SnapshotPart;
 import io.tidemark.internal.entityjournal.ScannedRecord;
+import io.tidemark.internal.entityjournal.SnapshotHint;
 import io.tidemark.internal.entityjournal.StoredEvent;
 import io.tidemark.internal.entityjournal.StreamId;
 import io.tidemark.internal.entityjournal.store.SnapshotStore.Snapshot;
@@ -20,12 +22,14 @@ import io.tidemark.internal.stream.StreamHead;
 import io.tidemark.internal.stream.StreamIndex;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Produces the elements of one running {@code eventsBySlicesStartingFromSnapshots} query, which
@@ -33,7 +37,8 @@ import java.util.function.Function;
  *
  * <p>The query scans the journal in log order, and loads an entity's snapshot when it first meets
  * the entity. If the snapshot were emitted too late, a consumer could store an offset beyond the
- * events that the snapshot replaces, and would then get neither after a restart.
+ * events that the snapshot replaces, and would then get neither after a restart. Usually, the
+ * replica's {@link SnapshotHint} makes a request for the snapshot unnecessary.
  *
  * <p>Invariant: a snapshot is emitted no later than at the entity's first record whose sequence
  * number reaches the snapshot's. A query that resumes from a stored offset therefore misses
@@ -53,6 +58,9 @@ public final class FromSnapshotsQuery<S, E> {
    */
   private final StreamIndex seenEntities = new StreamIndex(UUID.randomUUID());
 
+  /** The partitions from which a record has been converted. */
+  private final BitSet startedPartitions = new BitSet();
+
   public FromSnapshotsQuery(
       JournalStores stores, EventEnvelopeFactory envelopes, Function<S, E> transform) {
     this.stores = stores;
@@ -68,22 +76,31 @@ public final class FromSnapshotsQuery<S, E> {
     ScannedRecord record = scanResult.record();
     StreamId eventStreamId = StreamId.Kind.EVENTS.of(record.id().persistenceId());
     ByteBuffer key = UTF_8.encode(eventStreamId.key());
+    // Only in a partition's first record can a resumed query have emitted some of the events.
+    boolean mayBePartlyEmitted = !startedPartitions.get(scanResult.partition());
+    startedPartitions.set(scanResult.partition());
     if (record.isPurge()) {
       seenEntities.remove(key);
       return CompletableFuture.completedFuture(List.of());
     }
     StreamHead seenEntry = seenEntities.get(key);
-    CompletionStage<Optional<Snapshot>> snapshotLookup;
-    if (needsSnapshotLookup(scanResult, eventStreamId, seenEntry)) {
-      snapshotLookup = stores.call(it -> loadSnapshotToEmit(it, scanResult, eventStreamId, key));
-    } else {
-      snapshotLookup = CompletableFuture.completedFuture(Optional.empty());
-    }
-    return snapshotLookup.thenCombine(
-        SharedJournalReader.of(stores).loadEvents(record),
-        (snapshot, events) ->
-            toEnvelopeFactories(
-                eventStreamId, snapshot, events, seenEntities.get(key).sequenceNr()));
+    CompletionStage<Optional<Snapshot>> snapshotLookup =
+        needsSnapshotLookup(scanResult, eventStreamId, seenEntry)
+            ? stores.call(it -> new Lookup(it, scanResult, key, seenEntry).findSnapshotToEmit())
+            : CompletableFuture.completedFuture(Optional.empty());
+    return snapshotLookup.thenCompose(
+        snapshot -> {
+          long snapshotSequenceNr = seenEntities.get(key).sequenceNr();
+          boolean needsEvents =
+              record.link().sequenceNr() > snapshotSequenceNr
+                  || (mayBePartlyEmitted && snapshot.isPresent());
+          CompletionStage<List<StoredEvent>> events =
+              needsEvents
+                  ? SharedJournalReader.of(stores).loadEvents(record)
+                  : CompletableFuture.completedFuture(List.of());
+          return events.thenApply(
+              it -> toEnvelopeFactories(eventStreamId, snapshot, it, snapshotSequenceNr));
+        });
   }
 
   /**
@@ -102,44 +119,98 @@ public final class FromSnapshotsQuery<S, E> {
         && record.link().sequenceNr() >= seenEntry.sequenceNr();
   }
 
-  /** Loads the entity's latest snapshot, and returns it if it must be emitted at this record. */
-  private CompletionStage<Optional<Snapshot>> loadSnapshotToEmit(
-      JournalStores.Started started,
-      ScanResult scanResult,
-      StreamId eventStreamId,
-      ByteBuffer key) {
-    StreamHead seenEntry = seenEntities.get(key);
-    return started
-        .snapshots()
-        .load(eventStreamId.persistenceId(), JournalRecord.SnapshotRange.ALL)
-        .thenCompose(
-            snapshot -> {
-              long snapshotSequenceNr = snapshot.map(Snapshot::sequenceNr).orElse(0L);
-              if (snapshotSequenceNr < seenEntry.sequenceNr()) {
-                throw new JournalException(
-                    ErrorCode.SNAPSHOT_NOT_FOUND,
-                    "Entity %s: its snapshot %s was deleted during a query that starts from it; start again with NoOffset"
-                        .formatted(eventStreamId.persistenceId(), seenEntry.sequenceNr()));
-              }
-              seenEntities.put(key, new StreamHead(snapshotSequenceNr, SNAPSHOT_HANDLED));
-              if (snapshot.isEmpty() || seenEntry != StreamHead.NONE) {
-                return CompletableFuture.completedFuture(snapshot);
-              }
-              ScannedRecord record = scanResult.record();
-              CompletionStage<Boolean> emitDecision;
-              if (record.id().equals(eventStreamId)
-                  && record.link().sequenceNr() >= snapshotSequenceNr) {
-                emitDecision = isFirstRecordToReach(started, scanResult, snapshotSequenceNr);
-              } else {
-                emitDecision =
-                    started
-                        .partitions()
-                        .readHead(scanResult.partition(), eventStreamId.key())
-                        .thenApply(
-                            head -> emitNowOrDefer(scanResult, key, snapshotSequenceNr, head));
-              }
-              return emitDecision.thenApply(mustEmit -> mustEmit ? snapshot : Optional.empty());
-            });
+  /** The lookup of an entity's latest snapshot at one record. */
+  private final class Lookup {
+    private final JournalStores.Started started;
+    private final ScanResult scanResult;
+    private final ScannedRecord record;
+    private final ByteBuffer key;
+
+    /** The entity's entry among the seen entities before this record. */
+    private final StreamHead seenEntry;
+
+    Lookup(
+        JournalStores.Started started,
+        ScanResult scanResult,
+        ByteBuffer key,
+        StreamHead seenEntry) {
+      this.started = started;
+      this.scanResult = scanResult;
+      this.record = scanResult.record();
+      this.key = key;
+      this.seenEntry = seenEntry;
+    }
+
+    /** Returns the entity's latest snapshot if it must be emitted at this record. */
+    CompletionStage<Optional<Snapshot>> findSnapshotToEmit() {
+      SnapshotHint hint = record.snapshotHint();
+      // A hint can be older than the lookup at which the snapshot was deferred.
+      if (hint == null || hint.sequenceNr() < seenEntry.sequenceNr()) {
+        return load();
+      }
+      if (hint.sequenceNr() == 0) {
+        seenEntities.put(key, new StreamHead(0, SNAPSHOT_HANDLED));
+        return CompletableFuture.completedFuture(Optional.empty());
+      }
+      return mustEmit(hint.sequenceNr(), hint)
+          .thenCompose(
+              mustEmit -> {
+                if (!mustEmit) {
+                  return CompletableFuture.completedFuture(Optional.empty());
+                }
+                if (hint.part().hasRemaining()
+                    && JournalRecord.decode(hint.part()) instanceof SnapshotPart part) {
+                  return CompletableFuture.completedFuture(
+                      Optional.of(Snapshot.decode(part, part.bytes())));
+                }
+                return load();
+              });
+    }
+
+    private CompletionStage<Optional<Snapshot>> load() {
+      return started
+          .snapshots()
+          .load(record.id().persistenceId(), JournalRecord.SnapshotRange.ALL)
+          .thenCompose(
+              snapshot -> {
+                long snapshotSequenceNr = snapshot.map(Snapshot::sequenceNr).orElse(0L);
+                if (snapshotSequenceNr < seenEntry.sequenceNr()) {
+                  throw new JournalException(
+                      ErrorCode.SNAPSHOT_NOT_FOUND,
+                      "Entity %s: its snapshot %s was deleted during a query that starts from it; start again with NoOffset"
+                          .formatted(record.id().persistenceId(), seenEntry.sequenceNr()));
+                }
+                if (snapshot.isEmpty()) {
+                  seenEntities.put(key, new StreamHead(0, SNAPSHOT_HANDLED));
+                  return CompletableFuture.completedFuture(snapshot);
+                }
+                return mustEmit(snapshotSequenceNr, /* hint= */ null)
+                    .thenApply(mustEmit -> mustEmit ? snapshot : Optional.empty());
+              });
+    }
+
+    /**
+     * Returns whether the snapshot belongs at this record, and updates the entity's entry.
+     *
+     * @param hint the replica's hint for that snapshot, or null if the snapshot was loaded
+     */
+    private CompletionStage<Boolean> mustEmit(
+        long snapshotSequenceNr, @Nullable SnapshotHint hint) {
+      seenEntities.put(key, new StreamHead(snapshotSequenceNr, SNAPSHOT_HANDLED));
+      if (seenEntry != StreamHead.NONE || (hint != null && hint.isInRecord())) {
+        return CompletableFuture.completedFuture(true);
+      }
+      StreamId eventStreamId = StreamId.Kind.EVENTS.of(record.id().persistenceId());
+      if (record.id().equals(eventStreamId) && record.link().sequenceNr() >= snapshotSequenceNr) {
+        return isFirstRecordToReach(started, scanResult, snapshotSequenceNr);
+      }
+      CompletionStage<StreamHead> eventsHead =
+          hint == null
+              ? started.partitions().readHead(scanResult.partition(), eventStreamId.key())
+              : CompletableFuture.completedFuture(hint.eventsHead());
+      return eventsHead.thenApply(
+          head -> emitNowOrDefer(scanResult, key, snapshotSequenceNr, head));
+    }
   }
 
   /**

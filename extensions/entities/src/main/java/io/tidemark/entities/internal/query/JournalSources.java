@@ -271,7 +271,7 @@ public final class JournalSources {
         started ->
             started
                 .events()
-                .readHead(id.persistenceId())
+                .readReplayStart(id.persistenceId(), toSequenceNr)
                 .thenApply(
                     head -> {
                       Source<ScannedRecord, NotUsed> newRecords =

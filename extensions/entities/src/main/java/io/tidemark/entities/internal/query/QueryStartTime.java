@@ -8,10 +8,12 @@ import io.tidemark.entities.internal.reader.QueryStartPosition;
 import io.tidemark.entities.internal.reader.ScanResult;
 import io.tidemark.entities.internal.reader.SharedJournalReader;
 import io.tidemark.internal.entityjournal.JournalRecord;
+import io.tidemark.internal.entityjournal.LogPosition;
 import io.tidemark.internal.entityjournal.ScanFilter;
+import io.tidemark.internal.entityjournal.ScanPage;
+import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import java.time.Instant;
-import java.time.temporal.ChronoUnit;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -31,32 +33,68 @@ import java.util.function.Function;
  */
 public final class QueryStartTime {
   private final SharedJournalReader reader;
-  private final Instant time;
+  private final long timeMs;
 
   public QueryStartTime(SharedJournalReader reader, Instant time) {
     this.reader = reader;
     // Stored timestamps are rounded down, so an event written just after the time must still count.
-    this.time = time.truncatedTo(ChronoUnit.MILLIS);
+    this.timeMs = toEpochMilliSaturated(time);
   }
 
-  /** Emits the matching records that precede the start, in log order for each partition. */
-  public Source<ScanResult, NotUsed> recordsBefore(ScanFilter filter, Set<Integer> partitions) {
+  private static long toEpochMilliSaturated(Instant time) {
+    try {
+      return time.toEpochMilli();
+    } catch (ArithmeticException e) {
+      return time.isBefore(Instant.EPOCH) ? Long.MIN_VALUE : Long.MAX_VALUE;
+    }
+  }
+
+  /**
+   * Emits each partition with the position before its first matching record that is not older than
+   * the time, or with its end if it has no such record.
+   */
+  public Source<Pair<Integer, LogPosition>, NotUsed> startPositions(
+      ScanFilter filter, Set<Integer> partitions) {
     return Source.from(partitions)
-        .flatMapMerge(partitions.size(), partition -> recordsBefore(filter, partition));
+        .flatMapMerge(
+            partitions.size(),
+            partition -> startPosition(filter, partition).map(it -> Pair.create(partition, it)));
   }
 
-  private Source<ScanResult, NotUsed> recordsBefore(ScanFilter filter, int partition) {
+  private Source<LogPosition, NotUsed> startPosition(ScanFilter filter, int partition) {
+    // Read the end first, so that the search covers all records before it.
+    return Source.completionStage(
+            reader.scan(partition, ScanRequest.positionCheck(LogPosition.START)))
+        .flatMapConcat(
+            page ->
+                recordsFromStart(filter, partition)
+                    .take(1)
+                    .mapAsync(1, this::positionBefore)
+                    .orElse(Source.single(page.end())));
+  }
+
+  /** Emits the partition's matching records that are not older than the time. */
+  private Source<ScanResult, NotUsed> recordsFromStart(ScanFilter filter, int partition) {
     return reader
         .<Pair<ScanResult, Boolean>>read(
-            filter,
+            filter.withMinTimestamp(timeMs),
             Map.of(partition, QueryStartPosition.BEGINNING),
             QueryMode.CURRENT,
             () ->
                 scanResult ->
                     isBeforeStart(scanResult.record())
                         .thenApply(older -> Pair.create(scanResult, older)))
-        .takeWhile(Pair::second)
+        .filterNot(Pair::second)
         .map(Pair::first);
+  }
+
+  /** Asks the partition for the position of a record, which has the previous record's epoch. */
+  private CompletionStage<LogPosition> positionBefore(ScanResult found) {
+    var withoutEpoch =
+        new LogPosition(found.nextPosition().journal(), found.record().offset(), /* epoch= */ -1);
+    return reader
+        .scan(found.partition(), ScanRequest.positionCheck(withoutEpoch))
+        .thenApply(ScanPage::next);
   }
 
   /**
@@ -102,6 +140,6 @@ public final class QueryStartTime {
   }
 
   private boolean isBeforeStart(long timestampMs) {
-    return Instant.ofEpochMilli(timestampMs).isBefore(time);
+    return timestampMs < timeMs;
   }
 }

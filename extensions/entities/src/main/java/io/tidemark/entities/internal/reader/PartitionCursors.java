@@ -150,7 +150,7 @@ final class PartitionCursors {
       long endOffset = cursor.endOffset();
       port.sendCheckedScan(
           partition,
-          new ScanRequest(cursor.filter, from, untilOffset, buffers.pageBytes()),
+          new ScanRequest(cursor.scanFilter(), from, untilOffset, buffers.pageBytes()),
           page -> cursor.pageCheck.check(from.offset(), page, endOffset),
           (page, failure) -> {
             scansInFlight--;

@@ -1,6 +1,7 @@
 package io.tidemark.entities.internal.reader;
 
 import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.QueryRange;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import java.util.ArrayDeque;
@@ -27,6 +28,7 @@ final class QueryCursor {
   final Runnable wake;
 
   private final Deque<ScannedRecord> buffer = new ArrayDeque<>();
+  private final long startOffset;
   private long bufferedBytes;
   private LogPosition consumedPosition;
   private LogPosition readPosition;
@@ -60,6 +62,7 @@ final class QueryCursor {
   QueryCursor(
       int partition, QueryStartPosition start, ScanFilter filter, QueryMode mode, Runnable wake) {
     this.partition = partition;
+    this.startOffset = start.position().offset();
     this.consumedPosition = start.position();
     this.readPosition = start.position();
     this.mustRereadLastRecord = start.emittedElements() > 0;
@@ -75,6 +78,11 @@ final class QueryCursor {
   /** Returns the partition's end offset when the query started, or -1 until it is known. */
   long endOffset() {
     return endOffset;
+  }
+
+  /** Returns the filter for this cursor's own reads. Call this once the end offset is known. */
+  ScanFilter scanFilter() {
+    return filter.forQuery(new QueryRange(startOffset, endOffset));
   }
 
   /** Moves the read position forward. An earlier position is ignored. */

@@ -17,6 +17,7 @@ import io.tidemark.internal.entityjournal.JournalReplicaStatus;
 import io.tidemark.internal.entityjournal.ScanRequest;
 import io.tidemark.internal.entityjournal.ScannedRecord;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.WaypointQuery;
 import io.tidemark.internal.entityjournal.store.EntityStream;
 import io.tidemark.internal.format.KeepFromHeader;
 import io.tidemark.internal.format.StreamLinkHeader;
@@ -71,6 +72,7 @@ public final class JournalState implements ReplicatedState {
 
   private final RecentPurges purges = new RecentPurges();
   private final StreamIndex index;
+  private final OptionalIndexes optionalIndexes;
   private final ScanExecutor scans;
   private final MemoryAccount indexMemory;
 
@@ -94,9 +96,14 @@ public final class JournalState implements ReplicatedState {
   public JournalState(ReplicatedStateContext context, UUID salt) {
     this.context = context;
     this.index = new StreamIndex(salt);
+    this.optionalIndexes = new OptionalIndexes(salt);
     this.indexMemory = context.openMemoryAccount(MemoryCategory.INDEXES);
-    indexMemory.set(index.bytes());
-    this.scans = new ScanExecutor(context, index, purges);
+    indexMemory.set(indexBytes());
+    this.scans = new ScanExecutor(context, index, purges, optionalIndexes);
+  }
+
+  private long indexBytes() {
+    return index.bytes() + optionalIndexes.bytes();
   }
 
   @Override
@@ -114,9 +121,9 @@ public final class JournalState implements ReplicatedState {
   @Override
   public void readCheckpoint(CheckpointReader in) {
     in.readIndex(index);
-    indexMemory.set(index.bytes());
     purges.readCheckpoint(in.fields);
     scans.readCheckpoint(in);
+    indexMemory.set(indexBytes());
   }
 
   @Override
@@ -124,12 +131,14 @@ public final class JournalState implements ReplicatedState {
     ByteBuffer key = record.requireKey();
     StreamLinkHeader link =
         record.value() == null ? null : StreamLinkHeader.findIn(record.headers());
+    long previousSequenceNr;
     if (link == null) {
       // A tombstone means that the entity was purged.
+      previousSequenceNr = index.get(key).sequenceNr();
       index.remove(key);
       purges.addCommitted(UTF_8.decode(key.duplicate()).toString(), record.offset());
     } else {
-      long previousSequenceNr = index.put(key, new StreamHead(link.sequenceNr(), record.offset()));
+      previousSequenceNr = index.put(key, new StreamHead(link.sequenceNr(), record.offset()));
       // Only the leader sees every purge. On a follower, compaction may have removed the tombstone.
       SEQUENCE_NUMBER_NEVER_DECREASES.check(
           log == null || link.sequenceNr() >= previousSequenceNr,
@@ -142,7 +151,7 @@ public final class JournalState implements ReplicatedState {
             record.requireValue().remaining() + JournalCommand.RECORD_OVERHEAD_BYTES;
       }
     }
-    scans.apply(record);
+    scans.apply(record, previousSequenceNr);
     if (attachment instanceof UncommittedWrite pending) {
       uncommittedWrites.remove(pending.key(), pending);
     }
@@ -155,7 +164,7 @@ public final class JournalState implements ReplicatedState {
 
   @Override
   public void afterApply() {
-    indexMemory.set(index.bytes());
+    indexMemory.set(indexBytes());
     scans.notifyWatches();
   }
 
@@ -409,9 +418,22 @@ public final class JournalState implements ReplicatedState {
     } else if (startsWith(query, EntityHeads.QUERY_PREFIX)) {
       String text = UTF_8.decode(query.duplicate()).toString();
       respond.accept(encodeEntityHeads(text.substring(EntityHeads.QUERY_PREFIX.length())));
+    } else if (startsWith(query, WaypointQuery.PREFIX)) {
+      WaypointQuery decoded = WaypointQuery.decode(UTF_8.decode(query.duplicate()).toString());
+      respond.accept(
+          decoded == null
+              ? Result.encodeFailure(ErrorCode.INVALID_REQUEST, "the waypoint query is malformed")
+              : new Result(/* accepted= */ true, findWaypoint(decoded)).encode());
     } else {
       respond.accept(new Result(/* accepted= */ true, index.get(query)).encode());
     }
+  }
+
+  /** Returns the waypoint for a query, or else the head of the entity's events. */
+  private StreamHead findWaypoint(WaypointQuery query) {
+    ByteBuffer key = encodeKey(StreamId.Kind.EVENTS.of(query.persistenceId()).key());
+    StreamHead waypoint = optionalIndexes.waypoints.find(key, query.sequenceNr());
+    return waypoint.offset() >= 0 ? waypoint : index.get(key);
   }
 
   /**

@@ -5,7 +5,9 @@ import static java.util.concurrent.TimeUnit.MINUTES;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.entityjournal.IndexKey;
 import io.tidemark.internal.entityjournal.JournalCommand;
+import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.LogPosition;
+import io.tidemark.internal.entityjournal.QueryRange;
 import io.tidemark.internal.entityjournal.ScanFilter;
 import io.tidemark.internal.entityjournal.ScanPage;
 import io.tidemark.internal.entityjournal.ScanRequest;
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It uses an index from tags and entity types to offset ranges ({@link OffsetRangeIndex}) to
  * skip the parts of the log that cannot match. It omits the records of erased entities and
  * superseded durable states, which remain in the log until compaction. To bound its cost, each
- * request reads from the log at most once.
+ * request fetches from the log at most once, apart from the reads of {@link SnapshotAttacher}.
  */
 final class ScanExecutor {
   private static final int MAX_FETCH_BYTES = 256 << 10;
@@ -57,6 +59,10 @@ final class ScanExecutor {
   private final OffsetRangeIndex index = new OffsetRangeIndex();
   private final Set<Runnable> watches = new LinkedHashSet<>();
   private final RecentPurges purges;
+  private final OptionalIndexes optionalIndexes;
+
+  /** The number of pages that wait for a {@link SnapshotAttacher}. */
+  private int pagesAwaitingSnapshots;
 
   /** The offset of the last applied record that belongs to an entity, or −1 if there is none. */
   private long lastEntityOffset = -1;
@@ -71,23 +77,34 @@ final class ScanExecutor {
 
   private long lastPurgeExpiryNanos;
 
-  ScanExecutor(ReplicatedStateContext context, StreamIndex heads, RecentPurges purges) {
+  ScanExecutor(
+      ReplicatedStateContext context,
+      StreamIndex heads,
+      RecentPurges purges,
+      OptionalIndexes optionalIndexes) {
     this.context = context;
     this.heads = heads;
     this.purges = purges;
+    this.optionalIndexes = optionalIndexes;
   }
 
   void recordLeaderEpoch(int epoch, long offset) {
     epochs = epochs.assign(epoch, offset);
   }
 
-  /** Indexes a committed record under its tags and its entity type. */
-  void apply(Record record) {
+  /**
+   * Indexes a committed record under its tags and its entity type, and in the optional indexes.
+   *
+   * @param previousSequenceNr the highest sequence number of the record's key before this record
+   */
+  void apply(Record record, long previousSequenceNr) {
     ScannedRecord entry = ScannedRecord.of(record, -1);
     if (entry == null) {
       return;
     }
-    for (IndexKey indexKey : entry.indexKeys()) {
+    JournalRecord content = entry.tryDecodeValue();
+    optionalIndexes.apply(record.requireKey(), entry, content, previousSequenceNr);
+    for (IndexKey indexKey : entry.indexKeys(content)) {
       if (indexKey.by() != IndexKey.Attribute.ENTITY) {
         index.add(indexKey, record.offset());
       }
@@ -130,7 +147,7 @@ final class ScanExecutor {
     }
     LogPosition from = scan.from();
     long endOffset = Math.max(from.offset(), Math.min(scan.until(), context.appliedOffset()));
-    OffsetRangeIndex.Range range = index.nextRange(scan.filter().terms(), from.offset());
+    OffsetRangeIndex.Range range = nextRange(scan.filter(), from.offset());
     if (!isInHistory(from)) {
       respond.accept(
           ScanPage.diverging(positionAt(commonEndOffset(from)), positionAt(context.appliedOffset()))
@@ -138,7 +155,8 @@ final class ScanExecutor {
     } else if (range.start() >= endOffset) {
       // The index rules out any match, so the log need not be read.
       List<ScannedRecord> entries = scan.findsLastPurge() ? lastPurges(scan) : List.of();
-      respond.accept(encodePage(/* isCut= */ false, endOffset, /* compactedTo= */ 0, entries));
+      respond.accept(
+          newPage(/* isCut= */ false, endOffset, /* compactedTo= */ 0, entries).encode());
     } else if (!canFetchAt(range.start())) {
       respond.accept(null);
     } else {
@@ -152,8 +170,23 @@ final class ScanExecutor {
               context.runQueryStep(
                   respond,
                   guardedRespond ->
-                      guardedRespond.accept(buildPage(scan, range.start(), endOffset, it))));
+                      respondWithPage(scan, range.start(), endOffset, it, guardedRespond)));
     }
+  }
+
+  /** Returns the first range at or after an offset in which the indexes allow a match. */
+  private OffsetRangeIndex.Range nextRange(ScanFilter filter, long fromOffset) {
+    OffsetRangeIndex.Range range = index.nextRange(filter.terms(), fromOffset);
+    Long minTimestamp = filter.minTimestamp();
+    while (minTimestamp != null && !range.equals(OffsetRangeIndex.Range.NONE)) {
+      OffsetRangeIndex.Range inTime =
+          optionalIndexes.timestamps.nextRange(minTimestamp, range.start());
+      if (inTime.start() < range.end()) {
+        return new OffsetRangeIndex.Range(inTime.start(), Math.min(range.end(), inTime.end()));
+      }
+      range = index.nextRange(filter.terms(), inTime.start());
+    }
+    return range;
   }
 
   /** Returns the last known purge (erasure) of each entity that the request names. */
@@ -222,14 +255,53 @@ final class ScanExecutor {
   }
 
   /**
-   * Encodes a page with the fetched records that match the scan. Returns null if the fetch brought
-   * no usable batch, which makes the client retry at the leader.
+   * Responds with the page of the fetched records, or with null if the fetch brought no usable
+   * batch, which makes the client retry at the leader.
    */
-  private @Nullable ByteBuffer buildPage(
-      ScanRequest scan, long startOffset, long endOffset, FetchResponse fetched) {
+  private void respondWithPage(
+      ScanRequest scan,
+      long startOffset,
+      long endOffset,
+      FetchResponse fetched,
+      Consumer<@Nullable ByteBuffer> respond) {
+    QueryRange hintRange = scan.filter().snapshotHintRange();
+    SnapshotHints hints =
+        hintRange == null
+            ? null
+            : new SnapshotHints(
+                heads, optionalIndexes.snapshots, hintRange, fetched.cleaned().highWatermark());
+    ScanPage page = buildPage(scan, startOffset, endOffset, fetched, hints);
+    if (page == null) {
+      respond.accept(null);
+    } else if (hints == null || pagesAwaitingSnapshots >= MAX_CONCURRENT_FETCHES) {
+      respond.accept(page.encode());
+    } else {
+      pagesAwaitingSnapshots++;
+      context.runQueryStep(
+          encoded -> {
+            pagesAwaitingSnapshots--;
+            respond.accept(encoded);
+          },
+          new SnapshotAttacher(context, hints, page, maxPageBytes(scan), this::positionAt)::run);
+    }
+  }
+
+  private int maxPageBytes(ScanRequest scan) {
+    return Math.min(scan.maxBytes(), context.maxBytes() / 2);
+  }
+
+  /**
+   * Returns a page with the fetched records that match the scan, or null without a usable batch.
+   */
+  private @Nullable ScanPage buildPage(
+      ScanRequest scan,
+      long startOffset,
+      long endOffset,
+      FetchResponse fetched,
+      @Nullable SnapshotHints hints) {
     List<ScannedRecord> entries = new ArrayList<>();
     long compactedTo = fetched.cleaned().highWatermark();
-    long remainingBytes = Math.min(scan.maxBytes(), context.maxBytes() / 2);
+    long remainingBytes = maxPageBytes(scan);
     long nextOffset = startOffset;
     for (RecordBatch batch : RecordBatches.parse(fetched.records().duplicate())) {
       if (nextOffset >= endOffset || batch.baseOffset() > nextOffset || !batch.checksumMatches()) {
@@ -240,23 +312,25 @@ final class ScanExecutor {
         if (reader.offset() < startOffset) {
           continue;
         }
-        ScannedRecord entry =
-            selectRecord(scan.filter(), reader.record(), batch.leaderEpoch(), endOffset);
+        Record record = reader.record();
+        ScannedRecord entry = selectRecord(scan.filter(), record, batch.leaderEpoch(), endOffset);
+        if (entry != null && hints != null) {
+          entry = hints.prepare(entry, record);
+        }
         if (entry != null) {
           remainingBytes -= entry.estimatedHeapBytes();
           if (remainingBytes < 0 && !entries.isEmpty()) {
-            return encodePage(/* isCut= */ true, entry.offset(), compactedTo, entries);
+            return newPage(/* isCut= */ true, entry.offset(), compactedTo, entries);
           }
           entries.add(entry);
         }
       }
       nextOffset = Math.max(nextOffset, batch.nextOffset());
     }
-    long nextCandidateOffset =
-        Math.min(endOffset, index.nextRange(scan.filter().terms(), nextOffset).start());
+    long nextCandidateOffset = Math.min(endOffset, nextRange(scan.filter(), nextOffset).start());
     return nextOffset == startOffset
         ? null
-        : encodePage(nextCandidateOffset < endOffset, nextCandidateOffset, compactedTo, entries);
+        : newPage(nextCandidateOffset < endOffset, nextCandidateOffset, compactedTo, entries);
   }
 
   /**
@@ -283,20 +357,19 @@ final class ScanExecutor {
     return hasValue ? entry : entry.with(entry.status(), ScannedRecord.NO_VALUE);
   }
 
-  /** Encodes the response to a scan. {@link ScanPage} describes the parameters. */
-  private ByteBuffer encodePage(
+  /** Creates the response to a scan. {@link ScanPage} describes the parameters. */
+  private ScanPage newPage(
       boolean isCut, long nextOffset, long compactedTo, List<ScannedRecord> entries) {
     LogPosition end = positionAt(context.appliedOffset());
     return new ScanPage(
-            /* diverges= */ false,
-            isCut,
-            positionAt(nextOffset),
-            end,
-            lastEntityOffset,
-            purges.lastCommittedOffset(),
-            compactedTo,
-            entries)
-        .encode();
+        /* diverges= */ false,
+        isCut,
+        positionAt(nextOffset),
+        end,
+        lastEntityOffset,
+        purges.lastCommittedOffset(),
+        compactedTo,
+        entries);
   }
 
   /**
@@ -318,11 +391,13 @@ final class ScanExecutor {
     out.addEpochs(epochs);
     index.writeCheckpoint(out.fields);
     out.fields.writeVarlong(lastEntityOffset);
+    optionalIndexes.writeCheckpoint(out);
   }
 
   void readCheckpoint(CheckpointReader in) {
     epochs = in.readEpochs();
     index.readCheckpoint(in.fields);
     lastEntityOffset = in.fields.readVarlong();
+    optionalIndexes.readCheckpoint(in, lastEntityOffset);
   }
 }

@@ -14,6 +14,7 @@ import io.tidemark.internal.entityjournal.JournalCommand.Result;
 import io.tidemark.internal.entityjournal.JournalPartitions;
 import io.tidemark.internal.entityjournal.JournalRecord;
 import io.tidemark.internal.entityjournal.StreamId;
+import io.tidemark.internal.entityjournal.WaypointQuery;
 import io.tidemark.internal.format.StreamPage;
 import io.tidemark.internal.format.StreamWalk;
 import io.tidemark.internal.record.Record;
@@ -108,6 +109,12 @@ public record EntityStream(JournalPartitions partitions, StreamId id, long asOfO
   /** Reads the stream's highest sequence number and the offset of its last record. */
   CompletionStage<StreamHead> readHead() {
     return withEntityInErrors(partitions.readHead(partition(), id.key()));
+  }
+
+  /** Reads the response to a {@link WaypointQuery} for this stream of events. */
+  CompletionStage<StreamHead> readWaypoint(long sequenceNr) {
+    String query = new WaypointQuery(id.persistenceId(), sequenceNr).encode();
+    return withEntityInErrors(partitions.readHead(partition(), query));
   }
 
   private CompletionStage<Result> sendAppend(

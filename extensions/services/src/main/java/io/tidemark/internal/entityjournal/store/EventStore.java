@@ -65,6 +65,23 @@ public final class EventStore {
   }
 
   /**
+   * Reads where a replay up to a sequence number can begin. The result is the entity's head, or an
+   * earlier record that has reached the sequence number and yields the same events (J22).
+   */
+  public CompletionStage<StreamHead> readReplayStart(String persistenceId, long toSequenceNr) {
+    EntityStream stream = stream(persistenceId);
+    if (toSequenceNr == Long.MAX_VALUE) {
+      return stream.readHead();
+    }
+    // A replica that does not know waypoints responds as if the entity had no events.
+    return stream
+        .readWaypoint(toSequenceNr)
+        .thenCompose(
+            start ->
+                start.offset() < 0 ? stream.readHead() : CompletableFuture.completedFuture(start));
+  }
+
+  /**
    * Creates a replay of the undeleted events between two inclusive sequence numbers.
    *
    * @param head the entity's highest sequence number and last offset, beyond which nothing is

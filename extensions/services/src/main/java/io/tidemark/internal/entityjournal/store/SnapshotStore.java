@@ -53,7 +53,17 @@ public final class SnapshotStore {
       long sequenceNr,
       long timestamp,
       SerializedPayload state,
-      Optional<SerializedPayload> metadata) {}
+      Optional<SerializedPayload> metadata) {
+    /** Decodes a snapshot from one of its parts and the joined bytes of all its parts. */
+    public static Snapshot decode(SnapshotPart part, ByteBuffer joinedBytes) {
+      FieldReader in = new FieldReader(joinedBytes);
+      return new Snapshot(
+          part.sequenceNr(),
+          part.timestamp(),
+          SerializedPayload.read(in),
+          SerializedPayload.readOptional(in));
+    }
+  }
 
   private final JournalPartitions partitions;
   private final PerEntitySequencer sequencer = new PerEntitySequencer();
@@ -365,13 +375,7 @@ public final class SnapshotStore {
       ByteBuffer encoded =
           ByteBuffer.allocate(bestParts.stream().mapToInt(it -> it.bytes().remaining()).sum());
       bestParts.forEach(it -> encoded.put(it.bytes()));
-      FieldReader in = new FieldReader(encoded.flip());
-      return Optional.of(
-          new Snapshot(
-              first.sequenceNr(),
-              first.timestamp(),
-              SerializedPayload.read(in),
-              SerializedPayload.readOptional(in)));
+      return Optional.of(Snapshot.decode(first, encoded.flip()));
     }
   }
 }
