@@ -31,6 +31,8 @@ import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.JournalException;
+import io.tidemark.entities.internal.journal.JournalStores;
+import io.tidemark.internal.entityjournal.JournalRecord.SnapshotRange;
 import io.tidemark.internal.entityjournal.JournalTopic;
 import io.tidemark.internal.entityjournal.LogPosition;
 import java.nio.ByteBuffer;
@@ -473,6 +475,27 @@ class JournalQueriesTest {
     notebook.storeSnapshot("abc");
 
     assertEquals(List.of("abc"), all(fromSnapshots("Within", afterSecond).map(it -> it.event())));
+  }
+
+  @Test
+  void
+      a_query_from_snapshots_fails_instead_of_skipping_events_whose_snapshot_is_deleted_meanwhile() {
+    // Both entities are in one partition, and the large snapshot is loaded only when it is emitted.
+    Notebook.of("Lost|a").write("a").storeSnapshot("first");
+    Notebook.of("Lost|b").write("b", "c").storeSnapshot("x".repeat(140_000));
+    JournalStores stores = JournalStores.of(system);
+    Source<?, NotUsed> query =
+        queries.currentEventsBySlicesStartingFromSnapshots(
+            "Lost",
+            0,
+            1023,
+            Offset.noOffset(),
+            _ -> {
+              result(stores.call(it -> it.snapshots().delete("Lost|b", SnapshotRange.ALL)));
+              return "deleted";
+            });
+
+    assertMessageContains(failureOf(query.run(system)), "Lost|b", "snapshot 2 was deleted");
   }
 
   @Test

@@ -7,6 +7,7 @@ import io.tidemark.internal.version.SinceFeatureLevel;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * The value of a record in the replicated journal's topic: an entity's events, part of a snapshot,
@@ -132,6 +133,26 @@ public sealed interface JournalRecord {
       case 7 -> new LargeValueCommit(in.readVarlong(), in.readVarlong(), List.of());
       default -> decode(value);
     };
+  }
+
+  /**
+   * Returns the sequence number of an atomic write's first event without decoding the events. The
+   * result is empty for a value of another kind, or with a malformed beginning.
+   */
+  static OptionalLong firstSequenceNrOf(ByteBuffer value) {
+    FieldReader in = new FieldReader(value);
+    try {
+      if (in.readVarlong() != 1) {
+        return OptionalLong.empty();
+      }
+      // Skip the writer's broker ID.
+      in.readVarlong();
+      return in.readVarlong() > 0
+          ? OptionalLong.of(new FieldReader(in.readBytes()).readVarlong())
+          : OptionalLong.empty();
+    } catch (IllegalArgumentException e) {
+      return OptionalLong.empty();
+    }
   }
 
   static JournalRecord decode(ByteBuffer value) {

@@ -95,6 +95,7 @@ class ScanReadsTest {
 
     assertThat(sequenceNrs(records)).containsExactly(1L, 12L, 13L);
     assertThat(records).map(ScanReadsTest::hasSnapshot).containsExactly(false, true, false);
+    assertThat(records).map(it -> it.value().hasRemaining()).containsExactly(false, false, true);
     assertThat(journal.walkedRecords).isZero();
   }
 

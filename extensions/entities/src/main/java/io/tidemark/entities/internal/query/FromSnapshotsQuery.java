@@ -91,6 +91,7 @@ public final class FromSnapshotsQuery<S, E> {
     return snapshotLookup.thenCompose(
         snapshot -> {
           long snapshotSequenceNr = seenEntities.get(key).sequenceNr();
+          requireUncoveredEvents(record, snapshotSequenceNr);
           boolean needsEvents =
               record.link().sequenceNr() > snapshotSequenceNr
                   || (mayBePartlyEmitted && snapshot.isPresent());
@@ -101,6 +102,26 @@ public final class FromSnapshotsQuery<S, E> {
           return events.thenApply(
               it -> toEnvelopeFactories(eventStreamId, snapshot, it, snapshotSequenceNr));
         });
+  }
+
+  /**
+   * Fails if the replica has left out events in favour of a snapshot that has been deleted since.
+   */
+  private static void requireUncoveredEvents(ScannedRecord record, long snapshotSequenceNr) {
+    SnapshotHint hint = record.snapshotHint();
+    if (hint != null
+        && record.id().kind() == StreamId.Kind.EVENTS
+        && !record.value().hasRemaining()
+        && record.link().sequenceNr() > snapshotSequenceNr) {
+      throw snapshotDeletedException(record, hint.sequenceNr());
+    }
+  }
+
+  private static JournalException snapshotDeletedException(ScannedRecord record, long sequenceNr) {
+    return new JournalException(
+        ErrorCode.SNAPSHOT_NOT_FOUND,
+        "Entity %s: its snapshot %s was deleted during a query that starts from it; start again with NoOffset"
+            .formatted(record.id().persistenceId(), sequenceNr));
   }
 
   /**
@@ -175,10 +196,7 @@ public final class FromSnapshotsQuery<S, E> {
               snapshot -> {
                 long snapshotSequenceNr = snapshot.map(Snapshot::sequenceNr).orElse(0L);
                 if (snapshotSequenceNr < seenEntry.sequenceNr()) {
-                  throw new JournalException(
-                      ErrorCode.SNAPSHOT_NOT_FOUND,
-                      "Entity %s: its snapshot %s was deleted during a query that starts from it; start again with NoOffset"
-                          .formatted(record.id().persistenceId(), seenEntry.sequenceNr()));
+                  throw snapshotDeletedException(record, seenEntry.sequenceNr());
                 }
                 if (snapshot.isEmpty()) {
                   seenEntities.put(key, new StreamHead(0, SNAPSHOT_HANDLED));

@@ -94,7 +94,9 @@ public final class PersistenceIdSources {
         kept == null || kept.find(page) == null ? Source.empty() : applyNewRecords(kept, page);
     return updated
         .filter(it -> it.find(page) != null)
-        .concatLazy(Source.lazySource(() -> scanFromBeginning(loan.maxBytes(), page)))
+        .concatLazy(
+            Source.lazySource(() -> scanFromBeginning(loan.maxBytes(), page))
+                .mapMaterializedValue(_ -> NotUsed.getInstance()))
         .take(1)
         .map(
             ids -> {

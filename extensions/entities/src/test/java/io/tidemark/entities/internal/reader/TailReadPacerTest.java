@@ -39,8 +39,7 @@ class TailReadPacerTest {
     // A steady load goes unnoticed until the first pause.
     double maxReads = 128 + 1.05 * RECORDS / recordsPerPause;
 
-    assertThat(readsFor(() -> random.nextExponential() / recordsPerPause))
-        .isLessThan(maxReads);
+    assertThat(readsFor(() -> random.nextExponential() / recordsPerPause)).isLessThan(maxReads);
     assertThat(readsFor(() -> 1 / recordsPerPause)).isLessThan(maxReads);
   }
 

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Prepares one page of a query that starts from snapshots (J21). It adds a {@link SnapshotHint} to
- * each record at which the query would otherwise look up the entity's snapshot, and omits records
- * that the snapshot replaces.
+ * each record at which the query would otherwise look up the entity's snapshot, and omits the
+ * records, or at least the events, that the snapshot replaces.
  *
  * <p>Invariant: the query would have ignored every omitted record. In particular, it gets its first
  * record of each entity, so that it notices if the snapshot is deleted before it is emitted.
@@ -89,28 +89,31 @@ final class SnapshotHints {
       ScannedRecord entry, boolean isKnownToQuery, StreamHead snapshots, StreamHead events) {
     long snapshotNr = snapshots.sequenceNr();
     long lastNr = entry.link().sequenceNr();
-    // A record without readable events, such as a deletion, gets an empty range.
-    long firstNr =
-        entry.tryDecodeValue() instanceof JournalRecord.Events write && !write.events().isEmpty()
-            ? write.events().getFirst().sequenceNr()
-            : lastNr + 1;
+    // A record without events of its own, such as a deletion, gets an empty range.
+    long firstNr = JournalRecord.firstSequenceNrOf(entry.value()).orElse(lastNr + 1);
+    // The query knows this snapshot only if no other has been saved since the query started.
+    boolean isReplaced =
+        firstNr <= lastNr && lastNr <= snapshotNr && snapshots.offset() < range.end();
+    // A query that resumes within a record must count its events.
+    ScannedRecord needed =
+        isReplaced && entry.offset() >= range.start()
+            ? entry.with(entry.status(), ScannedRecord.NO_VALUE)
+            : entry;
     if (lastNr >= snapshotNr) {
       boolean isInRecord = firstNr <= snapshotNr;
       // The events up to the snapshot may have been deleted and removed.
       boolean mayBeFirstToReach = firstNr <= snapshotNr + 1;
       return isKnownToQuery && !isInRecord
           ? entry
-          : withHint(entry, snapshots, events, isInRecord, mayBeFirstToReach);
+          : withHint(needed, snapshots, events, isInRecord, mayBeFirstToReach);
     }
     boolean isReachedInRange = events.sequenceNr() >= snapshotNr && events.offset() < range.end();
     // Event 1 can follow the parts of an abandoned large write, which no query gets.
     if (!isKnownToQuery || firstNr == 1) {
       boolean emitsAtOnce = !isReachedInRange && isFirstOfStream(entry);
-      return withHint(entry, snapshots, events, /* isInRecord= */ false, emitsAtOnce);
+      return withHint(needed, snapshots, events, /* isInRecord= */ false, emitsAtOnce);
     }
-    // The query knows this snapshot only if no other has been saved since the query started.
-    boolean isReplaced = firstNr <= lastNr && isReachedInRange && snapshots.offset() < range.end();
-    return isReplaced ? null : entry;
+    return isReplaced && isReachedInRange ? null : entry;
   }
 
   private ScannedRecord withHint(
