@@ -17,6 +17,7 @@ import akka.stream.javadsl.Sink;
 import io.tidemark.client.ActorConsumer;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
+import io.tidemark.client.ConsumerSettings.BadRecords;
 import io.tidemark.client.NewTopic;
 import io.tidemark.client.PartitionEvent.CaughtUp;
 import io.tidemark.client.PartitionEvent.PositionLost;
@@ -440,6 +441,66 @@ class ActorConsumerTest {
         .tell("a query");
 
     probe.expectMessage(Map.of("key", "b"));
+    probe.expectMessage("a query");
+  }
+
+  /** Writes the numbers from 0 on, mostly in one batch, with a text in place of one number. */
+  private void writeNumbers(int count, int badIndex) {
+    for (int i = 0; i < count; i++) {
+      producer.send(new ProducerRecord<>(partition.topic(), "key", i == badIndex ? "bad" : "" + i));
+    }
+    await(producer.flush());
+  }
+
+  private ActorRef<Object> spawnReaderOfNumbers(BadRecords badRecords) {
+    var numbers =
+        ConsumerSettings.create(client, Deserializer.string(), Deserializer.json(Integer.class))
+            .withBadRecords(badRecords);
+    return spawn(
+        ActorConsumer.consume(
+            numbers, partition, StartPosition.BEGINNING, event -> event, forwarding()));
+  }
+
+  /** Takes the numbers of a range, and asks twice for the record after each. */
+  private void takeNumbers(int from, int until) {
+    for (int i = from; i < until; i++) {
+      Received<?, ?> received = probe.expectMessageClass(Received.class);
+      assertThat(received.record().value()).isEqualTo(i);
+      received.requestNext();
+      received.requestNext();
+    }
+  }
+
+  @Test
+  void a_bad_record_fails_the_actor_only_after_it_has_taken_all_earlier_records() {
+    writeNumbers(2_000, /* badIndex= */ 1_500);
+    ActorRef<Object> actor = spawnReaderOfNumbers(BadRecords.STOP);
+
+    takeNumbers(0, 1_500);
+
+    probe.expectTerminated(actor);
+  }
+
+  @Test
+  void a_backlog_arrives_in_order_around_a_skipped_record_and_before_caught_up() {
+    writeNumbers(2_500, /* badIndex= */ 700);
+    spawnReaderOfNumbers(BadRecords.SKIP);
+
+    takeNumbers(0, 700);
+    takeNumbers(701, 2_500);
+
+    probe.expectMessage(new CaughtUp<>());
+  }
+
+  @Test
+  void a_repeated_request_does_not_release_a_second_record_of_the_same_batch() {
+    writeNumbers(10, /* badIndex= */ -1);
+    ActorRef<Object> actor = spawnReaderOfNumbers(BadRecords.STOP);
+    takeNumbers(0, 3);
+    probe.expectMessageClass(Received.class);
+
+    actor.tell("a query");
+
     probe.expectMessage("a query");
   }
 }

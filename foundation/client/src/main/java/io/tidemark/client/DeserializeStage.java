@@ -16,13 +16,17 @@ import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The last stage of a consumer's source, which deserializes the fetched records and emits them one
  * by one. The earlier stages, such as the merge of the partitions, therefore handle only one
  * element per fetch response. If a record cannot be deserialized, the {@code bad-records} setting
- * decides whether this stage fails, skips the record or writes it to a dead-letter topic.
+ * decides whether this stage fails, skips the record or writes it to a dead-letter topic. For an
+ * actor, the stage can also emit the records {@linkplain #ofLists in short lists}.
  *
  * @param <T> type of the emitted elements
  */
@@ -34,14 +38,42 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     T apply(Fetched fetch, ConsumerRecord<K, V> record);
   }
 
+  /** Creates an element from its first record, and may add the records that follow it. */
+  @FunctionalInterface
+  private interface ElementFactory<K, V, T> {
+    T create(
+        Fetched fetch,
+        ConsumerRecord<K, V> first,
+        Function<ConsumerRecord<K, V>, List<ConsumerRecord<K, V>>> withFollowingRecords);
+  }
+
+  /** Bounds the deserialized records of a list, which do not count towards the fetch memory. */
+  private static final int MAX_LIST_BYTES = 64 << 10;
+
+  private static final int MAX_LIST_RECORDS = 1_000;
+
   private final Inlet<Fetched> in = Inlet.create("DeserializeStage.in");
   private final Outlet<T> out = Outlet.create("DeserializeStage.out");
   private final ConsumerSettings<K, V> settings;
-  private final RecordMapper<K, V, T> mapper;
+  private final ElementFactory<K, V, T> elements;
 
   DeserializeStage(ConsumerSettings<K, V> settings, RecordMapper<K, V, T> mapper) {
+    this(settings, (fetch, record, withFollowingRecords) -> mapper.apply(fetch, record));
+  }
+
+  private DeserializeStage(ConsumerSettings<K, V> settings, ElementFactory<K, V, T> elements) {
     this.settings = settings;
-    this.mapper = mapper;
+    this.elements = elements;
+  }
+
+  /**
+   * Returns a stage that emits lists of consecutive records, and never waits to fill a list. A list
+   * ends before a bad record, which the stage handles only when the next list is requested.
+   */
+  static <K, V> DeserializeStage<K, V, List<ConsumerRecord<K, V>>> ofLists(
+      ConsumerSettings<K, V> settings) {
+    return new DeserializeStage<>(
+        settings, (fetch, first, withFollowingRecords) -> withFollowingRecords.apply(first));
   }
 
   @Override
@@ -67,7 +99,12 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     private @Nullable Fetched finishing;
 
     private final AsyncCallback<Runnable> inStage = createAsyncCallback(Runnable::run);
+    private final Function<ConsumerRecord<K, V>, List<ConsumerRecord<K, V>>> listReader =
+        this::readList;
     private boolean awaitsDeadLetter;
+
+    /** What reading the next record has thrown while the records before it were being listed. */
+    private @Nullable RuntimeException deferredFailure;
 
     Logic(Attributes attributes) {
       super(DeserializeStage.this.shape());
@@ -110,7 +147,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
         PartitionFeed feed = fetch.feed();
         ConsumerRecord<K, V> record;
         try {
-          record = fetched.records().peek(settings.keyDeserializer(), settings.valueDeserializer());
+          record = peek(fetch);
         } catch (SerializationException failure) {
           ConsumerRecord<ByteBuffer, ByteBuffer> rawRecord = fetched.records().next();
           releaseIfFinished();
@@ -124,7 +161,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
         fetched.records().skip();
         releaseIfFinished();
         if (feed.tryMarkEmitted(record)) {
-          push(out, mapper.apply(fetch, record));
+          push(out, elements.create(fetch, record, listReader));
           reportFinishedFetch();
           if (fetched == null && isClosed(in)) {
             completeStage();
@@ -141,6 +178,45 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
       }
     }
 
+    private ConsumerRecord<K, V> peek(Fetched fetch) {
+      RuntimeException failure = deferredFailure;
+      if (failure != null) {
+        deferredFailure = null;
+        throw failure;
+      }
+      return fetch.records().peek(settings.keyDeserializer(), settings.valueDeserializer());
+    }
+
+    /** Returns a record that is being emitted, and as many of its fetch's next records as fit. */
+    private List<ConsumerRecord<K, V>> readList(ConsumerRecord<K, V> first) {
+      Fetched fetch = fetched;
+      if (fetch == null) {
+        return List.of(first);
+      }
+      List<ConsumerRecord<K, V>> records = new ArrayList<>();
+      records.add(first);
+      long bytes = 0;
+      try {
+        while (fetched != null && records.size() < MAX_LIST_RECORDS) {
+          bytes += fetch.records().nextRecordBytes();
+          if (bytes > MAX_LIST_BYTES) {
+            break;
+          }
+          records.add(peek(fetch));
+          fetch.records().skip();
+          releaseIfFinished();
+        }
+      } catch (RuntimeException failure) {
+        // The failure must not overtake the records before it.
+        deferredFailure = failure;
+      }
+      if (fetch.feed().tryMarkEmitted(records.getLast())) {
+        return records;
+      }
+      discardFetch();
+      return List.of(first);
+    }
+
     /** Releases the current fetch response and its buffer memory if it has no more records. */
     private void releaseIfFinished() {
       if (fetched != null && !fetched.records().hasNext()) {
@@ -154,6 +230,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     private void discardFetch() {
       fetched = null;
       finishing = null;
+      deferredFailure = null;
       openedBatch.release();
     }
 

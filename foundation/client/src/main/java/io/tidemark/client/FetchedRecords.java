@@ -168,6 +168,11 @@ final class FetchedRecords implements Iterator<ConsumerRecord<ByteBuffer, ByteBu
     }
   }
 
+  /** Returns the uncompressed size of the record that {@link #hasNext} has found. */
+  int nextRecordBytes() {
+    return currentReader().bodyBytes();
+  }
+
   /**
    * Deserializes the record that {@link #hasNext} has found, without consuming it. Call {@link
    * #skip} to move on.

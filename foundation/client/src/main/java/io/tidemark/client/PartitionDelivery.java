@@ -9,6 +9,7 @@ import io.tidemark.client.PartitionEvent.Reason;
 import io.tidemark.client.internal.consumer.ActorIncarnation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.FailureCauses;
+import java.util.Iterator;
 import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
@@ -20,8 +21,12 @@ import java.util.function.Function;
  * Delivers one partition's records to one incarnation of an actor, for {@link
  * ActorConsumer#consume}, and explains to the actor why its position has been lost.
  *
+ * <p>The stream hands over lists of records, and the actor's request sends it the next record of
+ * the list. Otherwise the stream and the actor would wake each other for every record.
+ *
  * <p>Invariant: each delivered record directly follows the previous one in the same log, unless the
- * actor has chosen a new position in between. The actor's mailbox holds at most one record.
+ * actor has chosen a new position in between. The actor's mailbox holds at most one record, and no
+ * failure or other event overtakes the records of a list.
  */
 final class PartitionDelivery<K, V> {
   private final ConsumerSettings<K, V> settings;
@@ -29,10 +34,10 @@ final class PartitionDelivery<K, V> {
   private final ActorIncarnation incarnation;
   private final Function<PartitionEvent<K, V>, ?> toMessage;
 
-  /** The position after the last delivered record, or else the one that the actor has chosen. */
+  /** The position after the last listed record, or else the one that the actor has chosen. */
   private volatile StartPosition position = StartPosition.BEGINNING;
 
-  /** Completes when the actor asks for the event that follows the last delivered record. */
+  /** Completes when the actor asks for the event that follows the last listed record. */
   private volatile CompletableFuture<Done> demand = completedFuture(Done.done());
 
   private volatile boolean isCaughtUp;
@@ -70,22 +75,37 @@ final class PartitionDelivery<K, V> {
   }
 
   private Source<Done, NotUsed> deliverAll(Source<PartitionFeed.Fetched, NotUsed> fetches) {
-    return fetches
-        .via(new DeserializeStage<>(settings, (fetched, record) -> record))
-        .mapAsync(1, this::deliver);
+    return fetches.via(DeserializeStage.ofLists(settings)).mapAsync(1, this::deliver);
   }
 
-  private CompletionStage<Done> deliver(ConsumerRecord<K, V> record) {
-    CompletableFuture<Done> requested = new CompletableFuture<>();
-    demand = requested;
-    position = record.nextPosition();
+  private CompletionStage<Done> deliver(List<ConsumerRecord<K, V>> records) {
+    CompletableFuture<Done> finished = new CompletableFuture<>();
+    demand = finished;
+    position = records.getLast().nextPosition();
+    deliverNext(records.iterator(), finished);
+    return finished;
+  }
+
+  /** Sends the actor a list's next record, or lets the stream continue if there is none. */
+  private void deliverNext(
+      Iterator<ConsumerRecord<K, V>> remaining, CompletableFuture<Done> finished) {
+    if (!remaining.hasNext()) {
+      finished.complete(Done.done());
+      return;
+    }
+    ConsumerRecord<K, V> record = remaining.next();
     incarnation.send(
         () -> {
-          incarnation.awaitRequest(requested);
-          return toMessage.apply(
-              new PartitionEvent.Received<>(record, () -> requested.complete(Done.done())));
+          AtomicBoolean isRequested = new AtomicBoolean();
+          incarnation.awaitRequest(isRequested);
+          Runnable requestNext =
+              () -> {
+                if (!isRequested.getAndSet(true)) {
+                  deliverNext(remaining, finished);
+                }
+              };
+          return toMessage.apply(new PartitionEvent.Received<>(record, requestNext));
         });
-    return requested;
   }
 
   private Done reportCaughtUp() {

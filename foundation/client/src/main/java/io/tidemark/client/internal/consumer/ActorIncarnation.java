@@ -24,6 +24,7 @@ import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -67,8 +68,8 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
   private final FailureObserver failures = new FailureObserver();
   private volatile boolean hasEnded;
 
-  /** Completes when the actor asks for the record after the last one that it has received. */
-  private CompletableFuture<Done> nextRequest = CompletableFuture.completedFuture(Done.done());
+  /** Whether the actor has asked for the record after the last one that it has received. */
+  private AtomicBoolean isNextRequested = new AtomicBoolean(true);
 
   /** Why the actor must not handle another message, or null while it may. */
   private @Nullable RuntimeException fatalFailure;
@@ -123,11 +124,11 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
   }
 
   /**
-   * Notes that the actor is about to receive a record, and gets no other before it has completed
-   * this future. Only the actor may call this.
+   * Notes that the actor is about to receive a record, and gets no other before it has set this
+   * flag. Only the actor may call this.
    */
-  public void awaitRequest(CompletableFuture<Done> request) {
-    nextRequest = request;
+  public void awaitRequest(AtomicBoolean isRequested) {
+    isNextRequested = isRequested;
   }
 
   /** Fails the actor, unless the shutdown of the actor system has caused the failure. */
@@ -224,7 +225,7 @@ public final class ActorIncarnation extends BehaviorInterceptor<Object, Object> 
 
   /** Fails a resumed actor that has not asked for the next record, because it may never do so. */
   private void failIfRecordIsHeld(Throwable cause) {
-    if (!nextRequest.isDone()) {
+    if (!isNextRequested.get()) {
       failAtNextMessage(
           new IllegalStateException(
               "The actor was resumed after an exception before it had called requestNext, so it"
