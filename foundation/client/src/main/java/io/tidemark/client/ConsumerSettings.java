@@ -198,7 +198,7 @@ public final class ConsumerSettings<K, V> {
 
   /**
    * Sets the time between heartbeats to the group's coordinator, from 50 ms to half of the session
-   * timeout.
+   * timeout. The consumer uses at most a quarter of the session timeout, and at most 10 seconds.
    */
   public ConsumerSettings<K, V> withHeartbeatInterval(Duration interval) {
     return with("heartbeat-interval", interval);

@@ -52,7 +52,7 @@ public final class GroupCoordinator
     this.epoch = epoch;
     this.groups = new GroupRegistry(epoch, settings, log);
     this.offsets = new OffsetCommitHandler(epoch, groups, settings, log);
-    this.nativeMembers = new NativeProtocolHandler(groups);
+    this.nativeMembers = new NativeProtocolHandler(groups, settings);
     this.classic = new ClassicProtocolHandler(groups, settings);
     this.principalLimits = new GroupPrincipalLimits(epoch, settings.maxGroups(), groups, log);
     this.consumers = new ConsumerProtocolHandler(groups);
@@ -118,6 +118,7 @@ public final class GroupCoordinator
     } else {
       changes.handle(ticket, nowNanos, respond, decided -> dispatch(request, decided, nowNanos));
     }
+    nativeMembers.respondToChanges();
   }
 
   private void dispatch(GroupRequest request, Consumer<GroupResponse> respond, long nowNanos) {
@@ -155,7 +156,7 @@ public final class GroupCoordinator
           respond.accept(transactions.handleMarker(marker.request()));
       case GroupRequest.DescribeProducers _ -> respond.accept(transactions.describeProducers());
       case GroupRequest.Heartbeat heartbeat ->
-          respond.accept(nativeMembers.handleHeartbeat(heartbeat, nowNanos));
+          nativeMembers.handleHeartbeat(heartbeat, respond, nowNanos);
       case GroupRequest.Leave leave -> respond.accept(nativeMembers.handleLeave(leave));
       case GroupRequest.CommitOffsets commit ->
           respond.accept(offsets.handleCommit(commit, nowNanos));
@@ -167,6 +168,7 @@ public final class GroupCoordinator
   @Override
   public void handleTopicsChanged(Map<String, TopicIdAndPartitionCount> topics) {
     groups.handleTopicsChanged(topics, isLoaded);
+    nativeMembers.respondToChanges();
   }
 
   @Override
@@ -181,6 +183,7 @@ public final class GroupCoordinator
         groups.removeMembers(group, fencedMembers);
       }
     }
+    nativeMembers.respondToChanges();
   }
 
   @Override
@@ -191,6 +194,7 @@ public final class GroupCoordinator
   @Override
   public void handleTimePassed(long nowNanos, long wallClockMs) {
     groups.handleTimePassed(nowNanos, wallClockMs);
+    nativeMembers.handleTimePassed(nowNanos);
     transactions.warnAboutHangingOffsets(nowNanos);
     if (isLoaded) {
       principalLimits.forgetRemovedGroups();

@@ -90,6 +90,8 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
    *     has revoked all others of this version's assignment
    * @param topics the topics that the member wants to read
    * @param sessionTimeoutMs the member counts as dead after this time without a heartbeat
+   * @param maxWaitMs how long the coordinator may hold its response back while the member's
+   *     assignment does not change. A coordinator that does not know this field responds at once
    */
   record Heartbeat(
       String groupId,
@@ -98,9 +100,36 @@ public sealed interface GroupRequest extends Request<GroupResponse> {
       long version,
       List<PartitionId> held,
       List<String> topics,
-      int sessionTimeoutMs)
+      int sessionTimeoutMs,
+      @OptionalField
+          @JsonInclude(Include.NON_DEFAULT)
+          @SinceFeatureLevel(value = 2, ignorable = true)
+          int maxWaitMs)
       implements GroupRequest {
     public static final int JOIN = 0;
+
+    /** The longest wait that a coordinator grants, well below the timeout of a client port. */
+    public static final int MAX_WAIT_MS = 10_000;
+
+    /** Creates a heartbeat whose response is not held back. */
+    public Heartbeat(
+        String groupId,
+        String memberId,
+        int generation,
+        long version,
+        List<PartitionId> held,
+        List<String> topics,
+        int sessionTimeoutMs) {
+      this(
+          groupId,
+          memberId,
+          generation,
+          version,
+          held,
+          topics,
+          sessionTimeoutMs,
+          /* maxWaitMs= */ 0);
+    }
   }
 
   /** Leaves the group, after the member has stopped reading. */

@@ -45,7 +45,11 @@ import org.jspecify.annotations.Nullable;
  * member stops reading and joins again. A member whose offsets are committed by transactions fails
  * instead, because it could otherwise process a record twice.
  *
- * <p>Invariants: at most one heartbeat and one offset commit are outstanding. The member neither
+ * <p>A member that has nothing to give up lets the coordinator delay the response to a heartbeat
+ * until the next heartbeat is due, or until the member's assignment changes. The member thus learns
+ * of a rebalance at once.
+ *
+ * <p>Invariants: the member awaits at most one heartbeat and one offset commit. The member neither
  * reads nor commits a partition that it has reported as given up.
  */
 public final class GroupMemberCore {
@@ -89,6 +93,14 @@ public final class GroupMemberCore {
   private final RetryState heartbeat = new RetryState(requestIds);
   private final RetryState commitRetry = new RetryState(requestIds);
   private final RetryState leaveRequest = new RetryState(requestIds);
+
+  private long heartbeatSentAt;
+
+  /** Until when the coordinator may delay its response to the outstanding heartbeat. */
+  private long heartbeatWaitsUntil;
+
+  /** Whether another heartbeat must follow as soon as the outstanding one has its response. */
+  private boolean needsNextHeartbeatAtOnce;
 
   /** The last commit request that was sent, kept in order to resend it after a timeout. */
   private @Nullable CommitOffsets lastCommitRequest;
@@ -304,10 +316,12 @@ public final class GroupMemberCore {
         backOff(ErrorCode.NOT_COORDINATOR, now, effects);
         return;
       }
+      boolean isStable = assigned.settled() && assigned.generation() == generation && !isRevoking();
       generation = assigned.generation();
-      boolean isStable = assigned.settled() && owned.values().stream().noneMatch(it -> it.revoked);
+      // Counting from the request spaces the heartbeats whether or not the coordinator has waited.
       int speedup = isStable ? 1 : REBALANCE_HEARTBEAT_SPEEDUP;
-      heartbeat.retryAt(now + MILLISECONDS.toNanos(settings.heartbeatIntervalMs()) / speedup);
+      long pauseNanos = MILLISECONDS.toNanos(settings.heartbeatWaitMs()) / speedup;
+      heartbeat.retryAt(needsNextHeartbeatAtOnce ? now : heartbeatSentAt + pauseNanos);
       if (assigned.partitions() != null && assigned.version() > assignmentVersion) {
         assignmentVersion = assigned.version();
         applyAssignment(assigned.partitions(), now, effects);
@@ -315,6 +329,26 @@ public final class GroupMemberCore {
       return;
     }
     handleRejection((Failed) response, now, effects);
+  }
+
+  private boolean isRevoking() {
+    return owned.values().stream().anyMatch(it -> it.revoked);
+  }
+
+  /**
+   * Makes a heartbeat due now, in place of one that waits at the coordinator. If a response is
+   * expected at any moment, the heartbeat follows that response.
+   */
+  private void requestHeartbeat(long now) {
+    if (isHeartbeatResponseDue(now)) {
+      needsNextHeartbeatAtOnce = true;
+    } else {
+      heartbeat.complete(now);
+    }
+  }
+
+  private boolean isHeartbeatResponseDue(long now) {
+    return heartbeat.isOpen() && now >= heartbeatWaitsUntil;
   }
 
   /**
@@ -417,9 +451,7 @@ public final class GroupMemberCore {
     requeueCommit(effects);
     if (response.error() == ErrorCode.ILLEGAL_GENERATION) {
       commitRetry.retryAt(now + BACKOFF_NANOS);
-      if (!heartbeat.isOpen()) {
-        heartbeat.retryAt(now);
-      }
+      requestHeartbeat(now);
     } else if (response.error() == ErrorCode.UNKNOWN_MEMBER_ID && settings.isStandalone()) {
       failCommits(commits.discardAll(), (Failed) response, effects);
     } else {
@@ -463,7 +495,7 @@ public final class GroupMemberCore {
    */
   private void checkForNewCoordinator(long now, List<GroupMemberEffect> effects) {
     boolean isAwaitingResponse =
-        !hasLeft && (heartbeat.isOpen() || commitRetry.isOpen() || leaveRequest.isOpen());
+        !hasLeft && (isHeartbeatResponseDue(now) || commitRetry.isOpen() || leaveRequest.isOpen());
     awaitingResponseSince = isAwaitingResponse ? Math.min(awaitingResponseSince, now) : NEVER;
     if (isAwaitingResponse && now - awaitingResponseSince >= COORDINATOR_LOOKUP_INTERVAL_NANOS) {
       maybeFindCoordinator(now, effects);
@@ -530,9 +562,7 @@ public final class GroupMemberCore {
     } else if (!releasable.isEmpty() && !waitsForOtherPartitions) {
       owned.keySet().removeAll(releasable);
       dropUnownedOffsets(effects);
-      if (!heartbeat.isOpen()) {
-        heartbeat.retryAt(now);
-      }
+      requestHeartbeat(now);
     }
   }
 
@@ -591,9 +621,16 @@ public final class GroupMemberCore {
         || (leaving && owned.isEmpty())) {
       heartbeat.complete(now);
     } else {
+      // A retry does not wait, so that the member soon knows whether its coordinator is alive.
+      boolean mayWait = !heartbeat.isOpen() && generation != Heartbeat.JOIN && !isRevoking();
+      int maxWaitMs = mayWait ? settings.heartbeatWaitMs() : 0;
+      heartbeatSentAt = now;
+      heartbeatWaitsUntil = now + MILLISECONDS.toNanos(maxWaitMs);
+      // The response to a retry may be that of the first attempt, which has reported less.
+      needsNextHeartbeatAtOnce &= heartbeat.isOpen();
       effects.add(
           new Send(
-              heartbeat.beginAttempt(now + requestTimeoutNanos()),
+              heartbeat.beginAttempt(heartbeatWaitsUntil + requestTimeoutNanos()),
               coordinatorId,
               new Heartbeat(
                   settings.groupId(),
@@ -602,7 +639,8 @@ public final class GroupMemberCore {
                   assignmentVersion,
                   List.copyOf(owned.keySet()),
                   settings.topics(),
-                  settings.sessionTimeoutMs())));
+                  settings.sessionTimeoutMs(),
+                  maxWaitMs)));
     }
   }
 
@@ -621,6 +659,8 @@ public final class GroupMemberCore {
         completeLeave(effects);
       } else {
         leaveDeadline = now + LEAVE_TIMEOUT_NANOS;
+        // A waiting heartbeat is about to be rejected, which must not look like a lost membership.
+        heartbeat.complete(now);
         sendLeaveRequest(now, effects);
       }
     }

@@ -486,6 +486,7 @@ class GroupMemberCoreTest {
   void a_member_looks_for_a_new_coordinator_long_before_its_heartbeat_times_out() {
     joinWith(P0);
     effects.clear();
+    advanceMillis(1_000);
     advanceMillis(150);
     assertEquals(List.of(), effects);
 
@@ -506,5 +507,93 @@ class GroupMemberCoreTest {
     advanceMillis(1);
 
     assertEquals(new Leave("billing", "a"), lastSent(Leave.class).request());
+  }
+
+  private static Assigned unchanged(int generation, long version) {
+    return new Assigned(
+        ErrorCode.NONE, generation, version, /* partitions= */ null, /* settled= */ true);
+  }
+
+  @Test
+  void a_member_sends_its_next_heartbeat_as_soon_as_the_coordinator_has_waited_for_the_interval() {
+    joinWith(P0);
+    assertEquals(1_000, lastHeartbeat().maxWaitMs());
+    long first = lastSent(Heartbeat.class).requestId();
+    advanceMillis(1_000);
+
+    respondToHeartbeat(unchanged(1, 10));
+
+    assertTrue(lastSent(Heartbeat.class).requestId() > first);
+  }
+
+  @Test
+  void a_member_keeps_its_heartbeat_interval_if_the_coordinator_responds_at_once() {
+    joinWith(P0);
+    long first = lastSent(Heartbeat.class).requestId();
+
+    respondToHeartbeat(unchanged(1, 10));
+    advanceMillis(999);
+    assertEquals(first, lastSent(Heartbeat.class).requestId());
+    advanceMillis(1);
+
+    assertTrue(lastSent(Heartbeat.class).requestId() > first);
+  }
+
+  @Test
+  void a_partition_that_is_released_during_a_heartbeat_is_reported_right_after_the_response() {
+    joinWith(P0, P1);
+    respondToHeartbeat(assigned(2, 11, P0));
+    assertEquals(0, lastHeartbeat().maxWaitMs());
+    collect(member.handlePartitionStopped(P1, /* finalPosition= */ null, now));
+
+    respondToHeartbeat(STILL_REBALANCING);
+
+    assertEquals(List.of(P0), lastHeartbeat().held());
+    assertEquals(1_000, lastHeartbeat().maxWaitMs());
+  }
+
+  @Test
+  void a_commit_of_an_old_generation_replaces_the_heartbeat_that_waits_at_the_coordinator() {
+    joinWith(P0);
+    long waiting = lastSent(Heartbeat.class).requestId();
+    commit(1, P0, 8);
+
+    respondToCommit(new Failed(ErrorCode.ILLEGAL_GENERATION, "a member has joined"));
+
+    assertTrue(lastSent(Heartbeat.class).requestId() > waiting);
+  }
+
+  @Test
+  void a_leaving_member_ignores_the_rejection_of_its_waiting_heartbeat() {
+    joinWith();
+    collect(member.leave(now));
+
+    respondToHeartbeat(new Failed(ErrorCode.UNKNOWN_MEMBER_ID, "the member has left"));
+
+    assertEquals(1, member.generation());
+  }
+
+  @Test
+  void a_lost_heartbeat_is_retried_without_a_wait_before_the_session_ends() {
+    var slow =
+        new GroupMemberCore(
+            new GroupMemberSettings(
+                "billing",
+                "a",
+                List.of("orders"),
+                /* heartbeatIntervalMs= */ 3_000,
+                /* sessionTimeoutMs= */ 6_000,
+                /* drainTimeoutMs= */ 5_000,
+                /* commitTimeoutMs= */ 60_000));
+    collect(slow.handleCoordinatorFound(1, 3, 0));
+    collect(slow.handleResponse(lastSent(Heartbeat.class).requestId(), assigned(1, 10, P0), 0));
+    long answeredAt = lastHeartbeat().maxWaitMs() * MS;
+    long answered = lastSent(Heartbeat.class).requestId();
+    collect(slow.handleResponse(answered, unchanged(1, 10), answeredAt));
+    effects.clear();
+
+    collect(slow.handleTimePassed(5_000 * MS));
+
+    assertEquals(0, lastHeartbeat().maxWaitMs());
   }
 }
