@@ -13,6 +13,7 @@ import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import io.tidemark.client.internal.consumer.SkippedRecords;
+import io.tidemark.client.internal.core.consumer.FetchWait;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.PartitionId;
@@ -284,9 +285,11 @@ final class PartitionFeed {
       return CompletableFuture.completedFuture(Optional.empty());
     }
     // Only a fetch shows whether a given position is valid, even if it equals the end offset.
-    return from.offset() == endOffset && !positions.startsAtGivenOffset()
-        ? CompletableFuture.completedFuture(Optional.empty())
-        : fetchNext(reader, from, materialization).thenApply(Optional::of);
+    if (from.offset() == endOffset && !positions.startsAtGivenOffset()) {
+      return CompletableFuture.completedFuture(Optional.empty());
+    }
+    FetchWait waiting = from.offset() >= endOffset ? FetchWait.NONE : FetchWait.PARK_IF_IDLE;
+    return fetchNext(reader, from, waiting, materialization).thenApply(Optional::of);
   }
 
   /**
@@ -294,18 +297,21 @@ final class PartitionFeed {
    * result from an offset reset, and the fetched records, if any.
    */
   private CompletionStage<Pair<ReadPosition, Optional<Fetched>>> fetchNext(
-      PartitionReader reader, ReadPosition from, Materialization materialization) {
+      PartitionReader reader,
+      ReadPosition from,
+      FetchWait waiting,
+      Materialization materialization) {
     return materialization
         .memoryShare()
         .whenFetchAllowed()
         .thenCompose(
             permitted ->
                 reader.fetch(
-                    from.offset(),
-                    from.lastEpoch(),
+                    from,
                     materialization
                         .memoryShare()
-                        .nextFetchBytes(fetchMaxBytes, settings.validated().prefetch() + 1)))
+                        .nextFetchBytes(fetchMaxBytes, settings.validated().prefetch() + 1),
+                    waiting))
         .handle(
             (fetchResult, failure) -> {
               if (failure != null) {

@@ -8,6 +8,7 @@ import akka.japi.Pair;
 import akka.stream.ActorAttributes;
 import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
+import io.tidemark.client.internal.core.consumer.FetchWait;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.protocol.replica.FetchResponse;
 import io.tidemark.internal.protocol.replica.ListOffsetsRequest.Position;
@@ -154,7 +155,7 @@ public final class PartitionReader {
    */
   public CompletionStage<Batches> fetch(long offset) {
     return pool.deliver(
-        fetch(offset, -1, FETCH_BYTES, timeout)
+        fetch(new ReadPosition(offset, -1), FETCH_BYTES, FetchWait.BRIEF, timeout)
             .thenApply(
                 fetchResult ->
                     new FetchedBatches(
@@ -180,17 +181,18 @@ public final class PartitionReader {
    * Fetches record batches from an offset, without a timeout. Fails with {@link
    * OffsetOutOfRangeException} if the offset is not in the log, and with {@link
    * LogTruncationException} if the preceding records have been replaced.
-   *
-   * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
-  CompletionStage<ReaderActor.FetchResult> fetch(long offset, int lastEpoch, int maxBytes) {
-    return fetch(offset, lastEpoch, maxBytes, null);
+  CompletionStage<ReaderActor.FetchResult> fetch(
+      ReadPosition from, int maxBytes, FetchWait waiting) {
+    return fetch(from, maxBytes, waiting, null);
   }
 
   private CompletionStage<ReaderActor.FetchResult> fetch(
-      long offset, int lastEpoch, int maxBytes, @Nullable Duration requestTimeout) {
+      ReadPosition from, int maxBytes, FetchWait waiting, @Nullable Duration requestTimeout) {
     return this.<ReaderActor.FetchResult>submit(
-            result -> new ReaderActor.Read(offset, lastEpoch, maxBytes, requestTimeout, result))
+            result ->
+                new ReaderActor.Read(
+                    from.offset(), from.lastEpoch(), maxBytes, waiting, requestTimeout, result))
         .thenApply(
             fetchResult -> {
               servedBy = fetchResult.broker();
@@ -238,7 +240,7 @@ public final class PartitionReader {
     if (from.offset() >= until) {
       return CompletableFuture.completedFuture(Optional.empty());
     }
-    return fetch(from.offset(), from.lastEpoch(), FETCH_BYTES)
+    return fetch(from, FETCH_BYTES, FetchWait.PARK_IF_IDLE)
         .thenApply(
             fetchResult -> {
               var records =
@@ -283,7 +285,7 @@ public final class PartitionReader {
     if (from >= until) {
       return CompletableFuture.completedFuture(false);
     }
-    return fetch(from, -1, PROBE_BYTES, timeout)
+    return fetch(new ReadPosition(from, -1), PROBE_BYTES, FetchWait.BRIEF, timeout)
         .thenCompose(
             fetchResult -> {
               long next = new ReadPosition(from, -1).after(fetchResult.response()).offset();
@@ -301,9 +303,10 @@ public final class PartitionReader {
             });
   }
 
-  /** Fails like {@link #fetch(long, int, int)} if the position is not in the log. */
+  /** Fails like {@link #fetch(ReadPosition, int, FetchWait)} if the position is not in the log. */
   CompletionStage<Done> checkPosition(long offset, int lastEpoch) {
-    return fetch(offset, lastEpoch, PROBE_BYTES, timeout).thenApply(fetched -> Done.getInstance());
+    return fetch(new ReadPosition(offset, lastEpoch), PROBE_BYTES, FetchWait.NONE, timeout)
+        .thenApply(fetched -> Done.getInstance());
   }
 
   /** Deletes the records before the offset, and returns the log's new start offset. */

@@ -12,9 +12,14 @@ import akka.actor.typed.javadsl.AbstractBehavior;
 import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
+import akka.actor.typed.javadsl.TimerScheduler;
+import io.tidemark.client.internal.core.consumer.FetchWait;
 import io.tidemark.client.internal.core.consumer.ReaderCore;
 import io.tidemark.client.internal.core.consumer.ReaderEffect;
 import io.tidemark.client.internal.transport.ClusterNodes;
+import io.tidemark.client.internal.transport.ParkedFetchWatcher;
+import io.tidemark.client.internal.transport.ParkedFetchWatcher.ParkedFetch;
+import io.tidemark.client.internal.transport.PartitionView;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmForeignEpoch;
@@ -37,7 +42,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The actor behind a {@code PartitionReader}, through which a client reads one partition. The actor
  * queues the reader's fetches and offset requests, runs them one at a time, and enforces their
- * timeouts. {@link ReaderCore} decides which replica to ask and when to retry.
+ * timeouts. {@link ReaderCore} decides which replica to ask and when to retry. While a fetch is
+ * parked, the actor sleeps, and the client's {@link ParkedFetchWatcher} wakes it if necessary.
  */
 final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
@@ -56,6 +62,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       long offset,
       int lastEpoch,
       int maxBytes,
+      FetchWait waiting,
       @Nullable Duration timeout,
       CompletableFuture<FetchResult> result)
       implements ReaderRequest {}
@@ -79,6 +86,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private record EpochChecked(ControllerAnswered reply) implements Command {}
 
+  private record ConnectionClosed() implements Command {}
+
   private record Tick() implements Command {}
 
   /**
@@ -97,6 +106,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private final boolean pausesDuringRestore;
   private final ClusterNodes nodes;
   private final ReaderCore core;
+  private final TimerScheduler<Command> timers;
 
   private final ActorRef<TopicDescribed> metadataAdapter;
   private final ActorRef<ReplicaMessage.Reply> responseAdapter;
@@ -111,10 +121,17 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   private @Nullable UUID topicId;
   private long metadataOffset;
 
-  private boolean isTickScheduled;
+  /** What the last metadata has said about the partition; null before any metadata. */
+  private @Nullable PartitionView view;
 
-  private ReaderActor(ActorContext<Command> context, Setup setup) {
+  private boolean isWatched;
+
+  /** When the scheduled tick is due; {@code NEVER} if there is none. */
+  private long nextTickAt = NEVER;
+
+  private ReaderActor(ActorContext<Command> context, TimerScheduler<Command> timers, Setup setup) {
     super(context);
+    this.timers = timers;
     context.setLoggerName(ReaderActor.class);
     this.topic = setup.topic();
     this.partition = setup.partition();
@@ -168,7 +185,8 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       CompletableFuture<Done> terminated) {}
 
   static Behavior<Command> create(Setup setup) {
-    return Behaviors.setup(context -> new ReaderActor(context, setup));
+    return Behaviors.setup(
+        context -> Behaviors.withTimers(timers -> new ReaderActor(context, timers, setup)));
   }
 
   @Override
@@ -178,6 +196,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
         .onMessage(ResponseReceived.class, this::onResponseReceived)
         .onMessage(MetadataReceived.class, this::onMetadataReceived)
         .onMessage(EpochChecked.class, this::onEpochChecked)
+        .onMessage(ConnectionClosed.class, closed -> execute(core.unpark(now())))
         .onMessage(Tick.class, this::onTick)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
@@ -195,7 +214,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     }
     Duration timeout = request.timeout();
     requests.add(new QueuedRequest(request, timeout == null ? NEVER : now() + timeout.toNanos()));
-    return requests.size() == 1 ? execute(startRequest(request)) : this;
+    return execute(requests.size() == 1 ? startRequest(request) : core.unpark(now()));
   }
 
   private List<ReaderEffect> startRequest(ReaderRequest request) {
@@ -203,11 +222,19 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
       core.markMetadataOutdated();
     }
     return switch (request) {
-      case Read read -> core.read(read.offset(), read.lastEpoch(), read.maxBytes(), now());
+      case Read read ->
+          core.read(read.offset(), read.lastEpoch(), read.maxBytes(), allowedWaitOf(read), now());
       case ListOffset listOffset ->
           core.listOffset(listOffset.position(), listOffset.timestamp(), now());
       case DeleteBefore delete -> core.deleteBefore(delete.offset(), now());
     };
+  }
+
+  /** Keeps a fetch from being parked if it would hold up other requests. */
+  private FetchWait allowedWaitOf(Read read) {
+    return read.waiting() == FetchWait.PARK_IF_IDLE && requests.size() > 1
+        ? FetchWait.BRIEF
+        : read.waiting();
   }
 
   private Behavior<Command> onResponseReceived(ResponseReceived received) {
@@ -229,10 +256,12 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
         failCurrentRequest(
             new ReadException(metadata.error(), topic, partition, metadata.explainError()));
       }
+      stopWatching();
       return this;
     }
     brokerAddresses = metadata.brokers();
     metadataOffset = metadata.metadataOffset();
+    view = PartitionView.of(metadata, partition);
     UUID describedId = metadata.topicId();
     if (describedId == null
         || metadata.partitions().size() <= partition
@@ -241,14 +270,17 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
     }
     if (pausesDuringRestore && metadata.pausesSideEffects()) {
       core.awaitRestore(now());
-      return this;
+      return execute(List.of());
     }
     topicId = describedId;
     return execute(core.handleMetadata(topicId, metadata.partitions().get(partition), now()));
   }
 
   private Behavior<Command> onTick(Tick tick) {
-    isTickScheduled = false;
+    nextTickAt = NEVER;
+    if (core.isIdle()) {
+      stopWatching();
+    }
     expireOverdue(now());
 
     return execute(core.handleTimePassed(now()));
@@ -284,17 +316,52 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   /** Executes the core's effects, and then starts the next queued request if the core is idle. */
   private Behavior<Command> execute(List<ReaderEffect> effects) {
+    // An idle core stays watched until the next tick, because another parked fetch usually follows.
+    if (core.isParked()) {
+      watchParkedFetch();
+    } else if (!core.isIdle()) {
+      stopWatching();
+    }
     for (ReaderEffect effect : effects) {
       execute(effect);
     }
     if (core.isIdle() && !requests.isEmpty()) {
       return execute(startRequest(requests.peek().request()));
     }
-    if (!isTickScheduled && !core.isIdle()) {
-      isTickScheduled = true;
-      getContext().scheduleOnce(TICK_INTERVAL, getContext().getSelf(), new Tick());
+    if (!core.isIdle()) {
+      scheduleTick();
     }
     return this;
+  }
+
+  /** Schedules the tick that the core needs next, unless an earlier tick is scheduled. */
+  private void scheduleTick() {
+    long now = now();
+    long dueAt = core.isParked() ? core.parkedUntil() : now + TICK_INTERVAL.toNanos();
+    if (dueAt < nextTickAt) {
+      nextTickAt = dueAt;
+      timers.startSingleTimer(new Tick(), Duration.ofNanos(Math.max(0, dueAt - now)));
+    }
+  }
+
+  private void watchParkedFetch() {
+    isWatched = true;
+    ActorRef<Command> self = getContext().getSelf();
+    var fetch =
+        new ParkedFetch(
+            topic,
+            requireNonNull(view, "metadata arrives before the first fetch"),
+            metadataOffset,
+            core.targetBroker(),
+            () -> self.tell(new ConnectionClosed()));
+    nodes.parkedFetches().watch(metadataAdapter, fetch);
+  }
+
+  private void stopWatching() {
+    if (isWatched) {
+      isWatched = false;
+      nodes.parkedFetches().unwatch(metadataAdapter);
+    }
   }
 
   private void execute(ReaderEffect effect) {
@@ -357,6 +424,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
   }
 
   private Behavior<Command> onPostStop(PostStop signal) {
+    stopWatching();
     terminated.complete(Done.getInstance());
     return this;
   }

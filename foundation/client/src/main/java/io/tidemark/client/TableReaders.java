@@ -3,6 +3,7 @@ package io.tidemark.client;
 import io.tidemark.client.PartitionReader.ReadPosition;
 import io.tidemark.client.ReaderActor.FetchResult;
 import io.tidemark.client.internal.KeyValueSerialization;
+import io.tidemark.client.internal.core.consumer.FetchWait;
 import io.tidemark.client.internal.core.consumer.TableRows.Fetch;
 import io.tidemark.client.internal.core.consumer.TableRows.Log;
 import io.tidemark.client.internal.core.consumer.TableRows.Row;
@@ -91,7 +92,7 @@ final class TableReaders<K, V> {
     int bytes = (int) Math.min(share, settings.fetchMaxBytes());
     return recordReaders
         .get(partition)
-        .thenCompose(reader -> reader.fetch(from.offset(), from.lastEpoch(), bytes));
+        .thenCompose(reader -> reader.fetch(from, bytes, FetchWait.PARK_IF_IDLE));
   }
 
   /**

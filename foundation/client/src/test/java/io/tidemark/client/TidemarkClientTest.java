@@ -11,6 +11,7 @@ import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.LoggingTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
 import akka.actor.typed.ActorRef;
+import io.tidemark.client.internal.core.consumer.FetchWait;
 import io.tidemark.client.internal.transport.ActorTransport;
 import io.tidemark.client.internal.transport.BrokerTransport;
 import io.tidemark.client.internal.transport.ClusterNodes;
@@ -299,6 +300,7 @@ class TidemarkClientTest {
               /* offset= */ 8,
               /* lastEpoch= */ -1,
               /* maxBytes= */ 100,
+              FetchWait.BRIEF,
               Duration.ofMillis(400),
               read));
       reads.add(read);

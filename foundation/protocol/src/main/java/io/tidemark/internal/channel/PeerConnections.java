@@ -279,6 +279,12 @@ public final class PeerConnections implements Extension {
     return peer != null && peer.outbox().isConnected(ConnectionKind.CONTROL);
   }
 
+  /** Returns how many connections to the node have closed, each of which may have lost messages. */
+  public long closedConnectionCount(String address) {
+    PeerDialer peer = peers.get(parseAddress(address));
+    return peer == null ? 0 : peer.outbox().closedConnectionCount();
+  }
+
   /** Returns whether the node answers through Akka's remoting, but not on its port for nodes. */
   public boolean isPortBlocked(String address) {
     PeerDialer peer = peers.get(parseAddress(address));

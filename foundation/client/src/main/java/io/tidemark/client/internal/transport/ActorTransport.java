@@ -82,6 +82,11 @@ public final class ActorTransport implements BrokerTransport {
   }
 
   @Override
+  public long closedConnectionCount(String address) {
+    return peers.closedConnectionCount(address);
+  }
+
+  @Override
   public List<String> blockedDataPorts() {
     return peers.blockedPorts();
   }

@@ -28,6 +28,14 @@ public interface BrokerTransport {
   /** Sends a request to the broker's replica of its partition. */
   void tellReplica(String address, ReplicaMessage.Ask ask);
 
+  /**
+   * Returns a number that changes whenever a connection to the broker closes, so that requests may
+   * be lost. A transport that responds to such requests with an error always returns 0.
+   */
+  default long closedConnectionCount(String address) {
+    return 0;
+  }
+
   /** Closes the connections that this transport owns. Those of the actor system stay open. */
   default void close() {}
 

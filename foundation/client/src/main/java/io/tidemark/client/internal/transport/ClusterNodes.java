@@ -55,6 +55,10 @@ public final class ClusterNodes {
   private static final Executor AFTER_OUTDATED_RESPONSE =
       CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS, Runnable::run);
 
+  /** Idle readers check for a new leader as often as readers that wait for a response. */
+  private static final Executor AFTER_WATCH_INTERVAL =
+      CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Runnable::run);
+
   private static final int MAX_OUTDATED_RETRIES = 3;
 
   private static final String NOT_READY_MESSAGE =
@@ -76,6 +80,8 @@ public final class ClusterNodes {
   private final OrderedMetadata metadata = new OrderedMetadata(this::confirmMetadataOffset);
   private final SharedTopicLookups sharedLookups = new SharedTopicLookups();
   private final TopicLookupThrottle lookupThrottle;
+  private final ParkedFetchWatcher parkedFetches =
+      new ParkedFetchWatcher(new WatcherNetwork(), AFTER_WATCH_INTERVAL);
   private volatile boolean isClosed;
   private volatile long restoringUntil = System.nanoTime();
 
@@ -375,6 +381,32 @@ public final class ClusterNodes {
 
   public OrderedMetadata metadata() {
     return metadata;
+  }
+
+  public ParkedFetchWatcher parkedFetches() {
+    return parkedFetches;
+  }
+
+  private final class WatcherNetwork implements ParkedFetchWatcher.Network {
+    @Override
+    public CompletionStage<TopicDescribed> describeBrokers() {
+      return askAny(TopicDescribed.class, it -> new DescribeTopic(null, it), METADATA_TIMEOUT);
+    }
+
+    @Override
+    public CompletionStage<TopicDescribed> describeTopic(String topic) {
+      return lookupThrottle.request(topic, System.nanoTime());
+    }
+
+    @Override
+    public long closedConnectionCount(String address) {
+      return transport.closedConnectionCount(address);
+    }
+
+    @Override
+    public void deliver(TopicDescribed topic, ActorRef<TopicDescribed> reader) {
+      metadata.deliver(topic, reader);
+    }
   }
 
   /**

@@ -9,10 +9,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Lets a client's partition readers share one metadata request for their topic. Each idle reader
- * checks five times a second whether its leader has changed, and each response describes all
- * partitions, so the cost would otherwise grow quadratically with their number. This class is
- * thread-safe.
+ * Lets a client's partition readers share one metadata request for their topic. A reader that waits
+ * for a response checks five times a second whether its leader has changed, and each lookup
+ * describes all partitions, so the cost would otherwise grow quadratically with their number. This
+ * class is thread-safe.
  */
 public final class SharedTopicLookups {
   /**

@@ -12,7 +12,7 @@ import java.nio.ByteBuffer;
  * retry or a new leader.
  */
 sealed interface PendingRead {
-  record Fetch(long offset, int lastEpoch, int maxBytes) implements PendingRead {
+  record Fetch(long offset, int lastEpoch, int maxBytes, FetchWait waiting) implements PendingRead {
     /**
      * Truncates a response at the first gap between its batches. A gap at the requested offset
      * becomes a storage error, because this replica has lost records that other replicas may still

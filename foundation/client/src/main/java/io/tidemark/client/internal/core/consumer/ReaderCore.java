@@ -40,6 +40,12 @@ import org.jspecify.annotations.Nullable;
  * storage error too. A reader that was created for one specific broker fetches only from that
  * broker.
  *
+ * <p>A reader that waits for a response checks five times a second whether its leader has changed.
+ * That is too costly for thousands of idle readers, so their fetches are <em>parked</em>: they wait
+ * at the replica for ten seconds, and the reader does nothing meanwhile. Its owner must instead
+ * report each change of the partition's metadata, and call {@link #unpark} if the fetch may be
+ * lost.
+ *
  * <p>Invariant: the reader never fetches from a leader whose epoch is older than that of the record
  * before the read position (KIP-320), because a deposed leader's log may end too early. The reader
  * waits for a newer leader instead. It reports the position as invalid if the controller confirms
@@ -54,6 +60,10 @@ public final class ReaderCore {
 
   private static final long BACKOFF_NANOS = MILLISECONDS.toNanos(50);
   private static final int MAX_WAIT_MS = 500;
+
+  /** Bounds how long a lost fetch goes unnoticed, and how long a stopped reader's fetch remains. */
+  private static final int PARKED_WAIT_MS = 10_000;
+
   private static final long REQUEST_TIMEOUT_NANOS = SECONDS.toNanos(2);
 
   /** How long a request is pending before the reader logs a warning. A failover takes less time. */
@@ -120,6 +130,14 @@ public final class ReaderCore {
    */
   private long awaitingResultSince = -1;
 
+  /** The offset at which the last request has waited in vain for a record, or else −1. */
+  private long idleOffset = -1;
+
+  private boolean isParked;
+
+  /** Whether the last parked fetch has returned at once, because too many wait at its replica. */
+  private boolean wasParkingRefused;
+
   private boolean hasMetadataSinceRequestStart;
   private boolean hasWarned;
 
@@ -144,18 +162,24 @@ public final class ReaderCore {
     this.rack = rack;
   }
 
+  /** Starts a fetch that waits {@linkplain FetchWait#BRIEF briefly} for records. */
+  public List<ReaderEffect> read(long offset, int lastEpoch, int maxBytes, long now) {
+    return read(offset, lastEpoch, maxBytes, FetchWait.BRIEF, now);
+  }
+
   /**
    * Starts a fetch at an offset. The offset is reported as out of range if the topic has been
    * recreated since the caller obtained it.
    *
    * @param lastEpoch leader epoch of the record before the offset; −1 when unknown
    */
-  public List<ReaderEffect> read(long offset, int lastEpoch, int maxBytes, long now) {
+  public List<ReaderEffect> read(
+      long offset, int lastEpoch, int maxBytes, FetchWait waiting, long now) {
     if (positionTopicId != null && !positionTopicId.equals(topicId)) {
       positionTopicId = null;
       return List.of(new ReaderEffect.OutOfRange(offset));
     }
-    pendingRead = new PendingRead.Fetch(offset, lastEpoch, maxBytes);
+    pendingRead = new PendingRead.Fetch(offset, lastEpoch, maxBytes, waiting);
     return startRequest(now);
   }
 
@@ -197,7 +221,11 @@ public final class ReaderCore {
 
   private List<ReaderEffect> startRequest(long now) {
     List<ReaderEffect> effects = new ArrayList<>();
-    retryState.complete(now);
+    // Fetching again at once after a refusal would be a busy loop.
+    retryState.complete(wasParkingRefused ? now + BACKOFF_NANOS : now);
+    isParked = !wasParkingRefused && isPartitionIdle() && selectBroker(now) >= 0;
+    wasParkingRefused = false;
+    idleOffset = -1;
     pendingSince = now;
     if (awaitingResultSince < 0) {
       awaitingResultSince = now;
@@ -210,9 +238,57 @@ public final class ReaderCore {
     return effects;
   }
 
+  private boolean isPartitionIdle() {
+    return pendingRead instanceof PendingRead.Fetch fetch
+        && fetch.waiting() == FetchWait.PARK_IF_IDLE
+        && fetch.offset() == idleOffset;
+  }
+
+  /** Returns whether a fetch is parked, so that nothing is due before {@link #parkedUntil}. */
+  public boolean isParked() {
+    return isParked;
+  }
+
+  /** Returns the time at which the parked fetch counts as lost. */
+  public long parkedUntil() {
+    return retryState.nextSendAt();
+  }
+
+  /** Returns the broker to which the last request was sent. */
+  public int targetBroker() {
+    return targetBroker;
+  }
+
+  /**
+   * Replaces a parked fetch with an ordinary one, because it may be lost, or another request waits
+   * for it to end. Does nothing if no fetch is parked.
+   */
+  public List<ReaderEffect> unpark(long now) {
+    List<ReaderEffect> effects = new ArrayList<>();
+    if (isParked) {
+      abandonParkedFetch(now);
+      maybeSend(now, effects);
+    }
+    return effects;
+  }
+
+  /** Makes an ordinary fetch due instead of a parked one, whose wait does not count as a delay. */
+  private void abandonParkedFetch(long now) {
+    if (isParked) {
+      isParked = false;
+      pendingSince = now;
+      awaitingResultSince = now;
+      retryState.complete(now);
+    }
+  }
+
   /** Drops the current request, because the caller no longer waits. */
   public void cancelRead() {
     pendingRead = null;
+    if (isParked) {
+      isParked = false;
+      awaitingResultSince = -1;
+    }
     retryState.complete(NEVER);
   }
 
@@ -247,8 +323,8 @@ public final class ReaderCore {
       retryState.complete(now);
     }
     targetBroker = broker;
-    long requestId =
-        retryState.beginAttempt(now + REQUEST_TIMEOUT_NANOS + MILLISECONDS.toNanos(MAX_WAIT_MS));
+    long waitNanos = MILLISECONDS.toNanos(isParked ? PARKED_WAIT_MS : MAX_WAIT_MS);
+    long requestId = retryState.beginAttempt(now + REQUEST_TIMEOUT_NANOS + waitNanos);
     effects.add(new ReaderEffect.Send(requestId, broker, buildRequest(broker, now)));
   }
 
@@ -261,12 +337,24 @@ public final class ReaderCore {
         boolean acceptsRedirect = now >= leaderOnlyUntil && isLeader;
         var consumer = new Fetcher.Consumer(acceptsRedirect ? rack : "", isolation);
         yield FetchRequest.of(
-                consumer, id, epoch, pendingFetch.offset(), MAX_WAIT_MS, pendingFetch.maxBytes())
+                consumer,
+                id,
+                epoch,
+                pendingFetch.offset(),
+                maxWaitMs(pendingFetch),
+                pendingFetch.maxBytes())
             .withLastFetchedEpoch(isLeader ? pendingFetch.lastEpoch() : -1);
       }
       case PendingRead.OffsetLookup offset ->
           new ListOffsetsRequest(id, epoch, offset.position(), offset.timestamp(), isolation);
       case PendingRead.Deletion deletion -> new DeleteRecordsRequest(id, epoch, deletion.offset());
+    };
+  }
+
+  private int maxWaitMs(PendingRead.Fetch fetch) {
+    return switch (fetch.waiting()) {
+      case NONE -> 0;
+      case BRIEF, PARK_IF_IDLE -> isParked ? PARKED_WAIT_MS : MAX_WAIT_MS;
     };
   }
 
@@ -348,6 +436,7 @@ public final class ReaderCore {
     isMetadataOutdated = false;
     hasMetadataSinceRequestStart = true;
     if (newTopicId == null || newState == null) {
+      abandonParkedFetch(now);
       if (missingSince < 0) {
         missingSince = now;
       }
@@ -376,6 +465,7 @@ public final class ReaderCore {
       clearPreferredReplica(now);
     }
     if (!retryState.isOpen()) {
+      abandonParkedFetch(now);
       maybeSend(now, effects);
     }
     return effects;
@@ -386,6 +476,7 @@ public final class ReaderCore {
    * reader forgets the partition's replicas, so it only asks for metadata until it gets them again.
    */
   public void awaitRestore(long now) {
+    abandonParkedFetch(now);
     awaitsRestore = true;
     state = null;
     missingSince = -1;
@@ -435,6 +526,8 @@ public final class ReaderCore {
       PendingRead.Fetch pendingFetch, FetchResponse rawResponse, long now) {
     List<ReaderEffect> effects = new ArrayList<>();
     FetchResponse response = pendingFetch.truncateAtGap(rawResponse);
+    boolean hasSkippedWait = isParked && now - pendingSince < BACKOFF_NANOS;
+    abandonParkedFetch(now);
     if (response.error() == ErrorCode.KAFKA_STORAGE_ERROR) {
       failedReplicas.add(targetBroker);
     }
@@ -463,6 +556,10 @@ public final class ReaderCore {
           completeRequest();
           positionTopicId = topicId;
           isTopicRecreated = false;
+          if (!response.records().hasRemaining() && pendingFetch.waiting() != FetchWait.NONE) {
+            idleOffset = pendingFetch.offset();
+            wasParkingRefused = hasSkippedWait;
+          }
           effects.add(new ReaderEffect.Deliver(response, targetBroker));
         }
       }
@@ -561,12 +658,13 @@ public final class ReaderCore {
    */
   public List<ReaderEffect> handleTimePassed(long now) {
     List<ReaderEffect> effects = new ArrayList<>();
-    if (pendingRead == null) {
+    if (pendingRead == null || (isParked && !retryState.isDue(now))) {
       return effects;
     }
     if (retryState.isRetryDue(now) && wasSentToPreferredReplica()) {
       clearPreferredReplica(now);
     }
+    abandonParkedFetch(now);
     boolean isMissing = state == null && missingSince >= 0;
     if (isMissing
         && now - Math.max(missingSince, pendingSince) >= UNKNOWN_PARTITION_TIMEOUT_NANOS) {

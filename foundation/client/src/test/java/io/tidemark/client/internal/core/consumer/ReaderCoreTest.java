@@ -462,4 +462,92 @@ class ReaderCoreTest {
             reader.handleControllerResponse(readAheadUntilControllerRequest(), denied, 5_001 * MS))
         .containsExactly(new ReaderEffect.Rejected(denied));
   }
+
+  private ReaderEffect.Send fetchAt5(FetchWait waiting, long now) {
+    return fetchIn(reader.read(/* offset= */ 5, UNKNOWN_EPOCH, MAX_BYTES, waiting, now));
+  }
+
+  private static int maxWaitMsOf(ReaderEffect.Send send) {
+    return ((FetchRequest) send.request()).maxWaitMs();
+  }
+
+  /** Lets a fetch wait in vain until 500 ms, and returns the fetch that follows it. */
+  private ReaderEffect.Send fetchAfterEmptyFetch(FetchWait waiting) {
+    reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
+    ReaderEffect.Send first = fetchAt5(waiting, 0);
+    assertEquals(500, maxWaitMsOf(first));
+    reader.handleResponse(first.requestId(), responseWithHighWatermark(5), 500 * MS);
+    return fetchAt5(waiting, 500 * MS);
+  }
+
+  @Test
+  void a_fetch_that_only_checks_a_position_does_not_wait() {
+    reader.handleMetadata(TOPIC, BROKER_1_LEADS_EPOCH_3, 0);
+
+    assertEquals(0, maxWaitMsOf(fetchAt5(FetchWait.NONE, 0)));
+  }
+
+  @Test
+  void a_brief_fetch_is_never_parked() {
+    assertEquals(500, maxWaitMsOf(fetchAfterEmptyFetch(FetchWait.BRIEF)));
+  }
+
+  @Test
+  void an_idle_reader_parks_its_fetch_and_neither_looks_up_metadata_nor_warns() {
+    assertEquals(10_000, maxWaitMsOf(fetchAfterEmptyFetch(FetchWait.PARK_IF_IDLE)));
+
+    assertThat(reader.handleTimePassed(reader.parkedUntil() - 1)).isEmpty();
+    assertTrue(reader.isParked());
+  }
+
+  @Test
+  void a_reader_that_has_received_a_record_does_not_park_its_next_fetch() {
+    long id = fetchAfterEmptyFetch(FetchWait.PARK_IF_IDLE).requestId();
+    reader.handleResponse(id, responseWith(batchAt(5)), 501 * MS);
+
+    var next = reader.read(6, UNKNOWN_EPOCH, MAX_BYTES, FetchWait.PARK_IF_IDLE, 501 * MS);
+
+    assertEquals(500, maxWaitMsOf(fetchIn(next)));
+  }
+
+  @Test
+  void a_parked_fetch_moves_to_a_new_leader_at_once_as_an_ordinary_fetch() {
+    fetchAfterEmptyFetch(FetchWait.PARK_IF_IDLE);
+
+    ReaderEffect.Send moved = fetchIn(reader.handleMetadata(TOPIC, ledBy(2, 4), 9_000 * MS));
+
+    assertEquals(2, moved.broker());
+    assertEquals(500, maxWaitMsOf(moved));
+    assertThat(reader.handleTimePassed(9_050 * MS)).isEmpty();
+  }
+
+  @Test
+  void a_lost_parked_fetch_is_replaced_with_an_ordinary_fetch() {
+    fetchAfterEmptyFetch(FetchWait.PARK_IF_IDLE);
+
+    List<ReaderEffect> effects = reader.handleTimePassed(reader.parkedUntil());
+
+    assertEquals(500, maxWaitMsOf(fetchIn(effects)));
+    assertThat(effects).noneMatch(ReaderEffect.ReportError.class::isInstance);
+  }
+
+  @Test
+  void unparking_sends_one_ordinary_fetch_and_ignores_the_response_to_the_parked_fetch() {
+    long parkedId = fetchAfterEmptyFetch(FetchWait.PARK_IF_IDLE).requestId();
+
+    assertEquals(500, maxWaitMsOf(fetchIn(reader.unpark(600 * MS))));
+
+    assertThat(reader.unpark(601 * MS)).isEmpty();
+    assertThat(reader.handleResponse(parkedId, responseWith(batchAt(5)), 602 * MS)).isEmpty();
+  }
+
+  @Test
+  void a_reader_backs_off_if_its_replica_has_no_room_for_a_parked_fetch() {
+    long id = fetchAfterEmptyFetch(FetchWait.PARK_IF_IDLE).requestId();
+    reader.handleResponse(id, responseWithHighWatermark(5), 501 * MS);
+
+    assertThat(reader.read(5, UNKNOWN_EPOCH, MAX_BYTES, FetchWait.PARK_IF_IDLE, 501 * MS))
+        .isEmpty();
+    assertEquals(5, offsetIn(reader.handleTimePassed(551 * MS)));
+  }
 }
