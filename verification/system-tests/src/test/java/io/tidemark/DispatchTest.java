@@ -254,7 +254,7 @@ class DispatchTest {
           new Exemption(
               "ReaderActor Command",
               "they are no calls; each has its own handler",
-              "Close EpochChecked MetadataReceived ResponseReceived Tick"),
+              "Close EpochChecked FetchMayBeLost MetadataReceived ResponseReceived Tick"),
           new Exemption(
               "ReaderCore ReplicaResponse",
               "refused: readers do not ask for them",

@@ -86,7 +86,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
 
   private record EpochChecked(ControllerAnswered reply) implements Command {}
 
-  private record ConnectionClosed() implements Command {}
+  private record FetchMayBeLost() implements Command {}
 
   private record Tick() implements Command {}
 
@@ -196,7 +196,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
         .onMessage(ResponseReceived.class, this::onResponseReceived)
         .onMessage(MetadataReceived.class, this::onMetadataReceived)
         .onMessage(EpochChecked.class, this::onEpochChecked)
-        .onMessage(ConnectionClosed.class, closed -> execute(core.unpark(now())))
+        .onMessage(FetchMayBeLost.class, loss -> execute(core.unpark(now())))
         .onMessage(Tick.class, this::onTick)
         .onMessage(Close.class, close -> Behaviors.stopped())
         .onSignal(PostStop.class, this::onPostStop)
@@ -353,7 +353,7 @@ final class ReaderActor extends AbstractBehavior<ReaderActor.Command> {
             requireNonNull(view, "metadata arrives before the first fetch"),
             metadataOffset,
             core.targetBroker(),
-            () -> self.tell(new ConnectionClosed()));
+            () -> self.tell(new FetchMayBeLost()));
     nodes.parkedFetches().watch(metadataAdapter, fetch);
   }
 

@@ -24,14 +24,20 @@ final class NodeConnection implements FramedConnection.Handler, PeerOutbox.Conne
   private final Address peer;
   private final PeerResources shared;
   private final ActorRefTable refs;
+  private final PeerOutbox outbox;
 
   /** Creates the handler for a connection whose handshake has succeeded. */
   NodeConnection(
-      FramedConnection connection, ConnectionKind kind, Address peer, PeerResources shared) {
+      FramedConnection connection,
+      ConnectionKind kind,
+      Address peer,
+      PeerResources shared,
+      PeerOutbox outbox) {
     this.connection = connection;
     this.kind = kind;
     this.peer = peer;
     this.shared = shared;
+    this.outbox = outbox;
     this.refs =
         new ActorRefTable(
             ActorRefResolver.get(shared.system()),
@@ -43,6 +49,7 @@ final class NodeConnection implements FramedConnection.Handler, PeerOutbox.Conne
   public void send(PeerOutbox.Message message) {
     ArteryBlackholes blackholes = shared.blackholes();
     if (blackholes != null && blackholes.dropsMessagesTo(peer)) {
+      outbox.recordMessageLoss();
       return;
     }
     connection.send(message.encoder().apply(refs));
@@ -72,6 +79,8 @@ final class NodeConnection implements FramedConnection.Handler, PeerOutbox.Conne
       throw new IllegalArgumentException("a control connection carries only control messages");
     } else if (blackholes == null || !blackholes.dropsMessagesFrom(peer)) {
       shared.codec().decode(frameKind, body, refs, peer, shared.inbox());
+    } else {
+      outbox.recordMessageLoss();
     }
   }
 

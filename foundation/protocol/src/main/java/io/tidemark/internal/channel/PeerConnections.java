@@ -279,10 +279,13 @@ public final class PeerConnections implements Extension {
     return peer != null && peer.outbox().isConnected(ConnectionKind.CONTROL);
   }
 
-  /** Returns how many connections to the node have closed, each of which may have lost messages. */
-  public long closedConnectionCount(String address) {
+  /**
+   * Returns how often messages to or from the node may have been lost, because a connection has
+   * closed or a test has blocked the link.
+   */
+  public long messageLossCount(String address) {
     PeerDialer peer = peers.get(parseAddress(address));
-    return peer == null ? 0 : peer.outbox().closedConnectionCount();
+    return peer == null ? 0 : peer.outbox().messageLossCount();
   }
 
   /** Returns whether the node answers through Akka's remoting, but not on its port for nodes. */

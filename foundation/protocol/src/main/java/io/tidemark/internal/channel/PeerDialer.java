@@ -150,7 +150,7 @@ final class PeerDialer implements NodeRoute.Network {
   }
 
   private void open(FramedConnection connection, ConnectionKind kind) {
-    NodeConnection opened = new NodeConnection(connection, kind, node, shared);
+    NodeConnection opened = new NodeConnection(connection, kind, node, shared, outbox);
     if (kind == ConnectionKind.RECORDS) {
       connection.useBufferPool(shared.framePool());
     }

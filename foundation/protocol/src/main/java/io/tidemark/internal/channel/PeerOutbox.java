@@ -89,7 +89,7 @@ final class PeerOutbox {
   private final Channel records = new Channel();
   private final Channel control = new Channel();
   private final AtomicLong waitingBytes = new AtomicLong();
-  private final AtomicLong closedConnectionCount = new AtomicLong();
+  private final AtomicLong messageLossCount = new AtomicLong();
 
   private Channel channelOf(ConnectionKind kind) {
     return kind == ConnectionKind.RECORDS ? records : control;
@@ -154,11 +154,16 @@ final class PeerOutbox {
   synchronized void remove(ConnectionKind kind, Connection closed) {
     Channel channel = channelOf(kind);
     channel.connections = channel.connections.stream().filter(it -> !it.equals(closed)).toList();
-    closedConnectionCount.incrementAndGet();
+    recordMessageLoss();
   }
 
-  long closedConnectionCount() {
-    return closedConnectionCount.get();
+  /** Notes that messages to or from the peer may have been lost. */
+  void recordMessageLoss() {
+    messageLossCount.incrementAndGet();
+  }
+
+  long messageLossCount() {
+    return messageLossCount.get();
   }
 
   /** Gives up the requests for which no connection could be opened in time. */

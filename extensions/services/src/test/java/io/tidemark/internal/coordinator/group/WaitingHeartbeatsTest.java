@@ -56,12 +56,12 @@ class WaitingHeartbeatsTest {
     long revoking = sendWaiting("a", 0, 1);
     coordinator.join("b");
     long gaining = sendWaiting("b");
-    assertEquals(Set.of(0), partitionNumbers(responseTo(revoking)));
+    assertEquals(Set.of(1), partitionNumbers(responseTo(revoking)));
     assertNull(responseTo(gaining));
 
     coordinator.lastAssignments.put("a", responseTo(revoking));
-    long regaining = sendWaiting("a", 0);
-    assertEquals(Set.of(1), partitionNumbers(responseTo(gaining)));
+    long regaining = sendWaiting("a", 1);
+    assertEquals(Set.of(0), partitionNumbers(responseTo(gaining)));
 
     coordinator.request(new Leave(GROUP, "b"));
     assertEquals(Set.of(0, 1), partitionNumbers(responseTo(regaining)));

@@ -82,8 +82,8 @@ public final class ActorTransport implements BrokerTransport {
   }
 
   @Override
-  public long closedConnectionCount(String address) {
-    return peers.closedConnectionCount(address);
+  public long messageLossCount(String address) {
+    return peers.messageLossCount(address);
   }
 
   @Override

@@ -32,7 +32,7 @@ public interface BrokerTransport {
    * Returns a number that changes whenever a connection to the broker closes, so that requests may
    * be lost. A transport that responds to such requests with an error always returns 0.
    */
-  default long closedConnectionCount(String address) {
+  default long messageLossCount(String address) {
     return 0;
   }
 

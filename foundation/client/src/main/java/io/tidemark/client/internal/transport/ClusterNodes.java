@@ -399,8 +399,8 @@ public final class ClusterNodes {
     }
 
     @Override
-    public long closedConnectionCount(String address) {
-      return transport.closedConnectionCount(address);
+    public long messageLossCount(String address) {
+      return transport.messageLossCount(address);
     }
 
     @Override

@@ -32,15 +32,10 @@ public final class ParkedFetchWatcher {
    * @param view what the reader knows about its partition
    * @param metadataOffset the offset of the metadata from which the view was taken
    * @param broker the broker at which the fetch waits
-   * @param onConnectionClosed runs if the fetch may be lost, which ends the watch. It must not
-   *     block
+   * @param onPossibleLoss runs if the fetch may be lost, which ends the watch. It must not block
    */
   public record ParkedFetch(
-      String topic,
-      PartitionView view,
-      long metadataOffset,
-      int broker,
-      Runnable onConnectionClosed) {}
+      String topic, PartitionView view, long metadataOffset, int broker, Runnable onPossibleLoss) {}
 
   /** How the watcher reaches the brokers and the readers. No method may block. */
   interface Network {
@@ -49,8 +44,8 @@ public final class ParkedFetchWatcher {
 
     CompletionStage<TopicDescribed> describeTopic(String topic);
 
-    /** See {@link BrokerTransport#closedConnectionCount}. */
-    long closedConnectionCount(String address);
+    /** See {@link BrokerTransport#messageLossCount}. */
+    long messageLossCount(String address);
 
     void deliver(TopicDescribed topic, ActorRef<TopicDescribed> reader);
   }
@@ -61,12 +56,12 @@ public final class ParkedFetchWatcher {
     /** The last metadata offset at which the reader's view was found to be current. */
     private long checkedOffset;
 
-    private long closedConnectionCount;
+    private long messageLossCount;
 
-    Watch(ParkedFetch fetch, long closedConnectionCount) {
+    Watch(ParkedFetch fetch, long messageLossCount) {
       this.fetch = fetch;
       this.checkedOffset = fetch.metadataOffset();
-      this.closedConnectionCount = closedConnectionCount;
+      this.messageLossCount = messageLossCount;
     }
   }
 
@@ -91,13 +86,13 @@ public final class ParkedFetchWatcher {
 
   /** Starts to watch a reader's parked fetch, in place of any earlier fetch of that reader. */
   public synchronized void watch(ActorRef<TopicDescribed> reader, ParkedFetch fetch) {
-    Watch watch = watches.computeIfAbsent(reader, it -> new Watch(fetch, countClosed(fetch)));
+    Watch watch = watches.computeIfAbsent(reader, it -> new Watch(fetch, countLosses(fetch)));
     // A reader is not told that its view is still current, so its own offset may be older.
     if (!watch.fetch.view().equals(fetch.view())) {
       watch.checkedOffset = fetch.metadataOffset();
     }
     if (watch.fetch.broker() != fetch.broker()) {
-      watch.closedConnectionCount = countClosed(fetch);
+      watch.messageLossCount = countLosses(fetch);
     }
     watch.fetch = fetch;
     scheduleRound();
@@ -107,9 +102,9 @@ public final class ParkedFetchWatcher {
     watches.remove(reader);
   }
 
-  private long countClosed(ParkedFetch fetch) {
+  private long countLosses(ParkedFetch fetch) {
     String address = fetch.view().brokers().get(fetch.broker());
-    return address == null ? 0 : network.closedConnectionCount(address);
+    return address == null ? 0 : network.messageLossCount(address);
   }
 
   private void scheduleRound() {
@@ -121,7 +116,7 @@ public final class ParkedFetchWatcher {
 
   /** Sends its requests without the lock, because a response may be handled under other locks. */
   private void runRound() {
-    removeDisconnected().forEach(fetch -> fetch.onConnectionClosed().run());
+    removeDisconnected().forEach(fetch -> fetch.onPossibleLoss().run());
     // The lookups also reveal the offset. A further request could make the rotation of the brokers
     // send every lookup to the same failed broker.
     if (continueRounds() && !lookUpUncheckedTopics()) {
@@ -139,7 +134,7 @@ public final class ParkedFetchWatcher {
     List<ParkedFetch> disconnected = new ArrayList<>();
     for (var iterator = watches.values().iterator(); iterator.hasNext(); ) {
       Watch watch = iterator.next();
-      if (watch.closedConnectionCount != countClosed(watch.fetch)) {
+      if (watch.messageLossCount != countLosses(watch.fetch)) {
         iterator.remove();
         disconnected.add(watch.fetch);
       }

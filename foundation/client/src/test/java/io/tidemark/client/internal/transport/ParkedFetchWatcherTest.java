@@ -29,6 +29,7 @@ class ParkedFetchWatcherTest {
   private final List<Integer> disconnectedPartitions = new ArrayList<>();
   private final Deque<Runnable> rounds = new ArrayDeque<>();
   private final ParkedFetchWatcher watcher = new ParkedFetchWatcher(new Brokers(), rounds::add);
+  private int readerCount;
   private long metadataOffset = 10;
   private long closedConnectionsToBroker1;
 
@@ -45,7 +46,7 @@ class ParkedFetchWatcherTest {
     }
 
     @Override
-    public long closedConnectionCount(String address) {
+    public long messageLossCount(String address) {
       return address.equals("broker-1") ? closedConnectionsToBroker1 : 0;
     }
 
@@ -78,7 +79,7 @@ class ParkedFetchWatcherTest {
   }
 
   private TestInbox<TopicDescribed> watch(ParkedFetch fetch) {
-    TestInbox<TopicDescribed> reader = TestInbox.create();
+    TestInbox<TopicDescribed> reader = TestInbox.create("reader-" + readerCount++);
     watcher.watch(reader.getRef(), fetch);
     return reader;
   }
@@ -95,7 +96,7 @@ class ParkedFetchWatcherTest {
     for (int i = 0; i < 1_000; i++) {
       watch(fetchOf("topic-" + i, 0));
     }
-    runRound();
+    assertThat(runRound()).hasSize(1_000);
 
     assertThat(runRound()).containsExactly(NO_TOPIC);
     assertThat(rounds).hasSize(1);
