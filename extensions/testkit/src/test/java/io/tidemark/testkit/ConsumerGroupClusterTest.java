@@ -342,7 +342,8 @@ class ConsumerGroupClusterTest {
     assertEquals(topic, whence.get("tidemark.topic"));
     assertEquals("0", whence.get("tidemark.partition"));
     assertEquals("2", whence.get("tidemark.offset"));
-    assertTrue(whence.get("tidemark.failure").contains("not two"), whence::toString);
+    assertTrue(
+        whence.get("tidemark.failure").endsWith("IllegalArgumentException"), whence::toString);
   }
 
   @Test
