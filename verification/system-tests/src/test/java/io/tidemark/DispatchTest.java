@@ -97,6 +97,26 @@ class DispatchTest {
                   + " DescribeProducers FetchOffsets Heartbeat JoinGroup Leave ListGroups"
                   + " PatternMatched ReserveMemberId SyncGroup WithPrincipal"),
           new Exemption(
+              "DeletedRecords LogEvent",
+              "they hold no records",
+              "HighWatermarkCheckpointed LeaderEpochStarted LogRestarted LogStartAdvanced"
+                  + " LogTruncated ProducersAged ProducersLearned SnapshotInstalled SnapshotTaken"
+                  + " VoteRecorded VotersRecorded"),
+          new Exemption(
+              "GroupCoordinatorGateway GroupRequest",
+              "they neither delete anything nor ask for partitions, and are sent as they are",
+              "ClassicHeartbeat CommitInTransaction CommitOffsets DescribeGroup DescribeProducers"
+                  + " FetchOffsets Heartbeat Leave ListGroups PatternMatched RemoveMember"
+                  + " ReserveMemberId SyncGroup WithPrincipal WriteMarker"),
+          new Exemption(
+              "PeerInbox FromQuorumMember",
+              "they name no actor that waits for a reply",
+              "Begin End HelloReply Outdated QuorumReply Rejected VoteReply"),
+          new Exemption(
+              "PeerInbox ReplicaMessage",
+              "they are replies, or never leave their node",
+              "Describe Local LogEndDescribed Reply"),
+          new Exemption(
               "DiscardedRecords LogEvent",
               "they remove nothing, or only what retention and compaction remove everywhere",
               "BatchesAppended BatchesCompacted CompactionRecorded CompactionStarted CompactionStopped"
