@@ -203,7 +203,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     if (sendQueue.drain(this::handleQueueItem)) {
       getContext().getSelf().tell(command);
     }
-    return scheduleTimers();
+    return finishInput();
   }
 
   private void handleQueueItem(SendQueueItem item) {
@@ -277,7 +277,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       // The settings may have changed while this description waited in the mailbox.
       checkForSettingsChange();
     }
-    return scheduleTimers();
+    return finishInput();
   }
 
   private Behavior<Command> onProducerIdReceived(ProducerIdReceived received) {
@@ -303,7 +303,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     if (core.isIdle() && !timers.isTimerActive(new IdleTimeout())) {
       timers.startSingleTimer(new IdleTimeout(), IDLE_TIMEOUT);
     }
-    return scheduleTimers();
+    return finishInput();
   }
 
   private Behavior<Command> onIdleTimeout(IdleTimeout timeout) {
@@ -324,7 +324,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
 
   private Behavior<Command> execute(List<ProducerEffect> effects) {
     executeAll(effects);
-    return scheduleTimers();
+    return finishInput();
   }
 
   private void executeAll(List<ProducerEffect> effects) {
@@ -335,10 +335,22 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   }
 
   /**
+   * Sends the batches that have nothing to wait for, and sets the timers. While records are in the
+   * send queue, the batches stay open for them, because the message that drains them is on its way.
+   */
+  private Behavior<Command> finishInput() {
+    if (sendQueue.isEmpty()) {
+      executeAll(core.sendToIdleLeaders(now()));
+    }
+    scheduleTimers();
+    return this;
+  }
+
+  /**
    * Schedules the next tick if records are pending, and the linger timer if a batch is due earlier
    * than before.
    */
-  private Behavior<Command> scheduleTimers() {
+  private void scheduleTimers() {
     if (!isTickScheduled && !core.isIdle()) {
       isTickScheduled = true;
       getContext().scheduleOnce(TICK_INTERVAL, getContext().getSelf(), new Tick());
@@ -347,7 +359,6 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
       lingerDeadline = core.lingerDeadline();
       lingerTimer.scheduleIn(lingerDeadline - now());
     }
-    return this;
   }
 
   private void execute(ProducerEffect effect) {

@@ -202,20 +202,31 @@ class ProducerTest {
   }
 
   @Test
-  void a_single_record_is_sent_after_its_linger_time_regardless_of_scheduler_ticks()
+  void a_lone_record_is_sent_without_waiting_for_its_linger_time() throws Exception {
+    Producer<String, String> producer = Producer.create(settings.withLinger(Duration.ofMinutes(2)));
+
+    assertEquals(0, get(producer.send(record("tea"))).offset());
+    assertEquals(1, get(producer.send(record("cake"))).offset());
+  }
+
+  @Test
+  void a_record_behind_a_request_is_sent_after_its_linger_time_regardless_of_scheduler_ticks()
       throws Exception {
     // Nothing else can send it, as the system's own timers come after the test's timeout.
     ActorTestKit slow = ActorTestKit.create("slow", FakeBroker.config(SLOW_TICKS));
     try {
-      FakeBroker other = new FakeBroker(slow.system(), 1);
+      FakeBroker other = new FakeBroker(slow.system(), 2);
       Producer<String, String> producer =
           Producer.create(
               ProducerSettings.create(
                       other.client(slow.system()), Serializer.string(), Serializer.string())
                   .withLinger(Duration.ofMillis(5)));
+      other.frozenPartition = 1;
+      producer.send(new ProducerRecord<>("orders", 1, "customer", "unanswered"));
 
-      assertEquals(0, get(producer.send(record("tea"))).offset());
-      assertEquals(1, get(producer.send(record("cake"))).offset());
+      var record = new ProducerRecord<>("orders", 0, "customer", "tea");
+      assertEquals(0, get(producer.send(record)).offset());
+      assertEquals(1, get(producer.send(record)).offset());
     } finally {
       slow.shutdownTestKit();
     }

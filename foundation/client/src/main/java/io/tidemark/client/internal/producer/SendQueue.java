@@ -80,6 +80,11 @@ public final class SendQueue {
     return detached != null;
   }
 
+  /** Returns whether no item is waiting. Only the actor may call this method. */
+  public boolean isEmpty() {
+    return detached == null && newest.get() == null;
+  }
+
   /**
    * Passes items that the actor has already detached from the shared list to the receiver, oldest
    * first.

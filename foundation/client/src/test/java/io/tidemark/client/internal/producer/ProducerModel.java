@@ -149,6 +149,10 @@ public final class ProducerModel {
         }
       }
     }
+    // Otherwise further records are waiting in the send queue.
+    if (happens(0.7)) {
+      execute(core.sendToIdleLeaders(now));
+    }
   }
 
   private void send(int partition) {

@@ -191,6 +191,10 @@ final class PartitionBatchQueue {
         : Math.max(batchSize, Math.min(BACKLOG_GROWTH_FACTOR * batchSize, MAX_BATCH_BYTES));
   }
 
+  int leaderId() {
+    return leaderId;
+  }
+
   boolean hasLeader() {
     return leaderId >= 0;
   }
@@ -283,6 +287,8 @@ final class PartitionBatchQueue {
   /**
    * Resends the unacknowledged batches if a retry is due, and then sends the new batches that are
    * ready.
+   *
+   * @param flushing whether batches are sent without waiting for their linger time
    */
   void sendReadyBatches(
       PartitionId partitionId, boolean flushing, long now, List<ProducerEffect> effects) {
@@ -336,18 +342,18 @@ final class PartitionBatchQueue {
     return leaderId >= 0 && now >= retryAt && (needsResend || maySendNext(flushing, now));
   }
 
-  /**
-   * Returns when the next batch's linger time ends, or {@code NEVER} if no batch is waiting only
-   * for that.
-   */
-  long lingerDeadline(long now) {
+  LeaderActivity.State state(long now) {
+    if (!inFlight.isEmpty()) {
+      return LeaderActivity.State.IN_FLIGHT;
+    }
     boolean onlyLingers =
-        !unsent.isEmpty()
-            && inFlight.isEmpty()
-            && leaderId >= 0
-            && now >= retryAt
-            && hasUsableProducerId();
-    return onlyLingers ? unsent.peek().createdAt + settings.linger().toNanos() : NEVER;
+        !unsent.isEmpty() && leaderId >= 0 && now >= retryAt && hasUsableProducerId();
+    return onlyLingers ? LeaderActivity.State.LINGERING : LeaderActivity.State.INACTIVE;
+  }
+
+  /** Returns when the next batch's linger time ends. There must be such a batch. */
+  long lingerDeadline() {
+    return unsent.getFirst().createdAt + settings.linger().toNanos();
   }
 
   private boolean maySendNext(boolean flushing, long now) {

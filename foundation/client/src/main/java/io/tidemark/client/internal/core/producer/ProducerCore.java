@@ -20,6 +20,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -90,6 +91,7 @@ public final class ProducerCore {
   private final Deque<AwaitingMetadata> awaitingMetadata = new ArrayDeque<>();
   private final Set<PartitionBatchQueue> queuesNeedingProducerId = new LinkedHashSet<>();
   private final PendingFlushes flushes = new PendingFlushes();
+  private final LeaderActivity activity = new LeaderActivity();
   private final BufferPool pool = new BufferPool();
   private @Nullable UUID topicId;
   private @Nullable TransactionalProducer transaction;
@@ -140,7 +142,8 @@ public final class ProducerCore {
 
   /**
    * Adds a record to a batch, and sends the batch if it is ready. A record whose topic or partition
-   * is unknown waits for metadata first.
+   * is unknown waits for metadata first. Call {@link #sendToIdleLeaders} after the last record that
+   * is at hand.
    */
   public List<ProducerEffect> send(OutgoingRecord record, long now) {
     if (topicState != TopicState.CURRENT || record.partition >= partitionCount) {
@@ -198,7 +201,7 @@ public final class ProducerCore {
     }
     PartitionBatchQueue queue = queues.get(partition);
     if (!queue.needsProducerId() && !queue.canSend(flushes.isAnyWaiting(), now)) {
-      lingerDeadline = Math.min(lingerDeadline, queue.lingerDeadline(now));
+      trackState(queue, partition, now);
       return List.of();
     }
     List<ProducerEffect> effects = new ArrayList<>();
@@ -264,7 +267,39 @@ public final class ProducerCore {
       maybeRequestProducerId(now, effects);
     }
     queue.sendReadyBatches(partitionId(partition), flushes.isAnyWaiting(), now, effects);
-    lingerDeadline = Math.min(lingerDeadline, queue.lingerDeadline(now));
+    trackState(queue, partition, now);
+  }
+
+  /** Notes whether a partition that may have changed has a request in flight or lingers. */
+  private void trackState(PartitionBatchQueue queue, int partition, long now) {
+    LeaderActivity.State state = queue.state(now);
+    activity.update(partition, queue.leaderId(), state);
+    if (state == LeaderActivity.State.LINGERING) {
+      lingerDeadline = Math.min(lingerDeadline, queue.lingerDeadline());
+    } else if (!activity.isAnyLingering()) {
+      lingerDeadline = NEVER;
+    }
+  }
+
+  /**
+   * Ends the linger time of the batches whose leader has no request of this producer in flight. All
+   * such batches of a leader leave together, and so share its flush. Call this method after any
+   * input, unless further records are already waiting to be passed to {@link #send}.
+   *
+   * <p>In a transaction, batches keep lingering. Their records become visible only with the commit,
+   * which flushes them, so earlier requests would only add load.
+   */
+  public List<ProducerEffect> sendToIdleLeaders(long now) {
+    if (transaction != null || !activity.isAnyLingering()) {
+      return List.of();
+    }
+    List<ProducerEffect> effects = new ArrayList<>();
+    BitSet partitions = activity.lingeringForIdleLeaders();
+    for (int i = partitions.nextSetBit(0); i >= 0; i = partitions.nextSetBit(i + 1)) {
+      queues.get(i).sendReadyBatches(partitionId(i), /* flushing= */ true, now, effects);
+      trackState(queues.get(i), i, now);
+    }
+    return effects;
   }
 
   private PartitionId partitionId(int partition) {

@@ -13,7 +13,7 @@ import java.util.Locale;
  * @param batchBytes the size at which a batch is ready to be sent. In a transaction, or while the
  *     maximum number of batches is in flight, a batch may grow to four times this size, but at most
  *     to 1 MiB. A larger record is sent alone
- * @param linger how long a record may wait for others to share its batch
+ * @param linger the longest time for which a record waits for others to share its batch
  * @param deliveryTimeout how long a record is retried before it fails
  * @param requestTimeout after this time without a response, a request counts as lost
  * @param retryBackoff the pause before a retry

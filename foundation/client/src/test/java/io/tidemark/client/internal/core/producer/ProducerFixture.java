@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.UUID;
+import java.util.stream.Stream;
 
 /** A producer's core on a topic of one partition, with the answers in the test's hands. */
 public final class ProducerFixture {
@@ -111,6 +112,22 @@ public final class ProducerFixture {
             /* partitionEpoch= */ 1,
             /* recovering= */ false);
     effects.addAll(core.handleMetadata(topicId, 1 << 20, Collections.nCopies(count, state), now));
+  }
+
+  /** Gives the topic one partition for each of these leaders. */
+  void setLeaders(int epoch, Integer... leaders) {
+    List<Integer> all = List.of(1, 2);
+    List<PartitionState> states =
+        Stream.of(leaders)
+            .map(it -> new PartitionState(all, all, List.of(), it, epoch, epoch, false))
+            .toList();
+    effects.addAll(core.handleMetadata(topicId, 1 << 20, states, now));
+  }
+
+  /** Does what the actor does when its send queue is empty, and returns all batches that left. */
+  List<SendBatch> sendToIdleLeaders() {
+    effects.addAll(core.sendToIdleLeaders(now));
+    return drainSentBatches();
   }
 
   long send(String value) {
