@@ -1,11 +1,9 @@
 package io.tidemark.client;
 
-import akka.stream.ActorAttributes;
 import akka.stream.Attributes;
 import akka.stream.FlowShape;
 import akka.stream.Inlet;
 import akka.stream.Outlet;
-import akka.stream.Supervision;
 import akka.stream.stage.AbstractInOutHandler;
 import akka.stream.stage.AsyncCallback;
 import akka.stream.stage.GraphStage;
@@ -251,7 +249,8 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
         Fetched fetch,
         ConsumerRecord<ByteBuffer, ByteBuffer> record,
         SerializationException failure) {
-      if (settings.badRecords() == BadRecords.STOP && !supervisionResumes(failure)) {
+      if (settings.badRecords() == BadRecords.STOP
+          && !StageSupervision.resumes(attributes, failure)) {
         failStage(failure);
         return false;
       }
@@ -275,13 +274,6 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
               (done, sendFailure) ->
                   inStage.invoke(() -> handleDeadLetterResult(fetch, record, sendFailure)));
       return false;
-    }
-
-    private boolean supervisionResumes(SerializationException failure) {
-      return attributes
-          .getAttribute(ActorAttributes.SupervisionStrategy.class)
-          .map(strategy -> !strategy.decider().apply(failure).equals(Supervision.stop()))
-          .orElse(false);
     }
 
     private void handleDeadLetterResult(

@@ -87,17 +87,13 @@ public final class Producer<K, V> {
    */
   public static <K, V, P> Flow<ProducerMessage<K, V, P>, Result<K, V, P>, NotUsed> flow(
       ProducerSettings<K, V> settings) {
-    return Flow.fromMaterializer(
-            (materializer, attributes) -> {
+    return Flow.fromGraph(
+        new SendStage<K, V, P>(
+            settings.validated().parallelism(),
+            () -> {
               Producer<K, V> producer = create(settings);
-              return producer
-                  .<P>flow()
-                  .watchTermination(
-                      (notUsed, ended) ->
-                          ForeignStages.detach(ended)
-                              .whenComplete((done, failure) -> producer.close()));
-            })
-        .mapMaterializedValue(ended -> NotUsed.getInstance());
+              return new SendStage.Lease<>(producer.sender, producer::close);
+            }));
   }
 
   /**
@@ -107,39 +103,9 @@ public final class Producer<K, V> {
    * the stream drops that message instead.
    */
   public <P> Flow<ProducerMessage<K, V, P>, Result<K, V, P>, NotUsed> flow() {
-    record InFlight<K, V, P>(ProducerMessage<K, V, P> message, PendingSend result) {}
-    return Flow.<ProducerMessage<K, V, P>>create()
-        // One record at a time, so that only one waits for memory. A record that has its memory
-        // is sent immediately.
-        .mapAsync(
-            1,
-            message ->
-                mapWithoutWrapping(
-                    sender.sendWhenBufferHasRoom(message.record(), null, null),
-                    it -> new InFlight<>(message, it)))
-        .mapAsync(
-            settings.validated().parallelism(),
-            sent ->
-                mapWithoutWrapping(
-                    sent.result(), written -> new Result<>(written, sent.message())));
-  }
-
-  /**
-   * Maps a stage's result like {@code thenApply}, but does not wrap a failure in a {@code
-   * CompletionException}, because the stream's supervision strategy checks the exception's class.
-   */
-  private static <A, B> CompletionStage<B> mapWithoutWrapping(
-      CompletionStage<A> stage, Function<A, B> function) {
-    CompletableFuture<B> result = new CompletableFuture<>();
-    stage.whenComplete(
-        (value, failure) -> {
-          if (failure == null) {
-            result.complete(function.apply(value));
-          } else {
-            result.completeExceptionally(failure);
-          }
-        });
-    return result;
+    return Flow.fromGraph(
+        new SendStage<K, V, P>(
+            settings.validated().parallelism(), () -> new SendStage.Lease<>(sender, () -> {})));
   }
 
   /**

@@ -132,18 +132,18 @@ final class RecordSender<K, V> {
   }
 
   /**
-   * Serializes a record, and queues it as soon as the buffer has room. The stage then completes
-   * with the future of the record's acknowledgement, or fails if the record is rejected.
+   * Serializes a record, and queues it as soon as the buffer has room. The future then completes,
+   * or fails if the record is rejected.
+   *
+   * @param callback a {@link PendingSend} or an {@link AcknowledgementListener}, which is notified
+   *     only if the record is accepted
    */
-  CompletionStage<PendingSend> sendWhenBufferHasRoom(
-      ProducerRecord<K, V> record,
-      @Nullable SendCallback transactionCallback,
-      @Nullable OpenTransaction transaction) {
-    PendingSend pendingSend = newPendingSend(transactionCallback);
+  CompletableFuture<Done> sendWhenBufferHasRoom(
+      ProducerRecord<K, V> record, Object callback, @Nullable OpenTransaction transaction) {
     OutgoingRecord outgoing;
     TopicWriter writer;
     try {
-      outgoing = serialize(record, pendingSend);
+      outgoing = serialize(record, callback);
       writer = writerFor(record, transaction);
     } catch (RuntimeException e) {
       return CompletableFuture.failedFuture(e);
@@ -151,23 +151,26 @@ final class RecordSender<K, V> {
     if (outgoing.bytes > memory.limit()) {
       return CompletableFuture.failedFuture(reservationFailure(record, outgoing.bytes));
     }
-    CompletableFuture<PendingSend> result = new CompletableFuture<>();
-    TopicDestinations destinations = writer.results().destinations();
-    CompletionStage<Integer> reserved =
-        memory.tryReserveCommon(outgoing.bytes)
-            ? CompletableFuture.completedFuture(BufferShares.COMMON_ACCOUNT)
-            : memory.reserve(
-                outgoing.bytes, () -> destinations.destinationOf(outgoing, /* canWait= */ true));
-    reserved.thenAccept(
-        account -> {
-          RuntimeException rejection = enqueue(record, outgoing, account, writer, transaction);
-          if (rejection == null) {
-            result.complete(pendingSend);
-          } else {
-            result.completeExceptionally(rejection);
-          }
-        });
-    return result;
+    CompletableFuture<Done> queued = new CompletableFuture<>();
+    if (memory.tryReserveCommon(outgoing.bytes)) {
+      complete(queued, enqueue(record, outgoing, BufferShares.COMMON_ACCOUNT, writer, transaction));
+    } else {
+      TopicDestinations destinations = writer.results().destinations();
+      memory
+          .reserve(outgoing.bytes, () -> destinations.destinationOf(outgoing, /* canWait= */ true))
+          .thenAccept(
+              account -> complete(queued, enqueue(record, outgoing, account, writer, transaction)));
+    }
+    return queued;
+  }
+
+  private static void complete(
+      CompletableFuture<Done> queued, @Nullable RuntimeException rejection) {
+    if (rejection == null) {
+      queued.complete(Done.getInstance());
+    } else {
+      queued.completeExceptionally(rejection);
+    }
   }
 
   private OutgoingRecord serialize(ProducerRecord<K, V> record, Object callback) {

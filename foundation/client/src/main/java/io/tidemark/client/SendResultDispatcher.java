@@ -58,6 +58,7 @@ final class SendResultDispatcher {
     memory.credit(records.charges());
     List<Runnable> batch = new ArrayList<>();
     boolean anyCallback = false;
+    long listenersBytes = 0;
     for (int i = 0; i < records.callbacks().size(); i++) {
       if (records.callbacks().get(i) instanceof PendingSend pendingSend) {
         pendingSend.storeResult(metadataAt.apply(i), failure, memoryShareOf(records, i));
@@ -67,9 +68,15 @@ final class SendResultDispatcher {
         } else {
           batch.add(pendingSend);
         }
+      } else if (records.callbacks().get(i) instanceof AcknowledgementListener listener) {
+        listener.handleResult(metadataAt.apply(i), failure);
+        listenersBytes += memoryShareOf(records, i);
       } else {
         anyCallback = true;
       }
+    }
+    if (listenersBytes > 0) {
+      memory.release(listenersBytes);
     }
     completionQueue.drainFrom(batch);
     if (anyCallback) {

@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import static java.util.Objects.requireNonNull;
 
+import akka.Done;
 import io.tidemark.client.internal.consumer.SkippedRecords;
 import io.tidemark.client.internal.core.producer.OutgoingRecord;
 import io.tidemark.client.internal.producer.SendQueue;
@@ -128,8 +129,8 @@ public final class Transaction<K, V> {
    * Adds a record to the transaction as soon as the producer's buffer has room. The stage completes
    * when the record is accepted, and fails if it is rejected.
    */
-  CompletionStage<PendingSend> sendWhenBufferHasRoom(ProducerRecord<K, V> record) {
-    return sender.sendWhenBufferHasRoom(record, resultCallback, recordSink);
+  CompletionStage<Done> sendWhenBufferHasRoom(ProducerRecord<K, V> record) {
+    return sender.sendWhenBufferHasRoom(record, sender.newPendingSend(resultCallback), recordSink);
   }
 
   /** Wraps an application's callback so that this transaction learns the record's result first. */

@@ -323,6 +323,89 @@ class ProducerTest {
   }
 
   @Test
+  void a_flow_keeps_the_order_of_records_for_several_partitions_and_topics() throws Exception {
+    get(settings.client().admin().createPartitions("orders", 2, List.of()));
+
+    var results =
+        Source.range(0, 4_999)
+            .map(i -> new ProducerMessage<>(new ProducerRecord<>("t" + i % 3, "k" + i, "tea"), i))
+            .via(Producer.flow(settings.withParallelism(100)))
+            .runWith(Sink.seq(), kit.system());
+
+    assertEquals(IntStream.range(0, 5_000).boxed().toList(), passedThrough(get(results)));
+  }
+
+  @Test
+  void a_flow_takes_no_more_messages_than_its_parallelism_until_it_can_emit_results()
+      throws Exception {
+    AtomicInteger taken = new AtomicInteger();
+    var results =
+        Source.range(1, 100)
+            .map(i -> new ProducerMessage<>(record("tea"), taken.incrementAndGet()))
+            .via(Producer.flow(settings.withParallelism(7)))
+            .map(result -> taken.get() - result.passThrough())
+            .runWith(Sink.seq(), kit.system());
+
+    assertThat(get(results)).hasSize(100).allMatch(ahead -> ahead <= 7);
+    assertThat(broker.maxPendingRecords()).isLessThanOrEqualTo(7);
+  }
+
+  @Test
+  void a_rejected_record_fails_the_stream_although_an_earlier_record_is_unacknowledged() {
+    broker.withholdResponses();
+    CompletionStage<?> done =
+        Source.from(List.of("tea", "x".repeat(5_000)))
+            .map(ProducerTest::record)
+            .runWith(Producer.plainSink(settings), kit.system());
+
+    assertEquals(ErrorCode.MESSAGE_TOO_LARGE, failureOf(ProducerException.class, done).error());
+  }
+
+  @Test
+  void a_resuming_sink_completes_although_its_last_records_fail() throws Exception {
+    var sink =
+        Producer.plainSink(settings.withParallelism(2))
+            .withAttributes(ActorAttributes.withSupervisionStrategy(_ -> Supervision.resume()));
+
+    get(
+        Source.from(List.of("\ud800", "tea", "\ud800", "x".repeat(5_000), "x".repeat(5_000)))
+            .map(ProducerTest::record)
+            .runWith(sink, kit.system()));
+
+    assertEquals(List.of("tea"), broker.values());
+  }
+
+  @Test
+  void a_stream_that_waits_for_buffer_memory_fails_when_its_producer_is_closed() {
+    broker.withholdResponses();
+    Producer<String, String> producer = Producer.create(smallBufferSettings());
+    CompletionStage<?> done =
+        Source.repeat(new ProducerMessage<>(record(LARGE), 0))
+            .via(producer.flow())
+            .runWith(Sink.ignore(), kit.system());
+    await(() -> assertThat(broker.pendingRecords()).isGreaterThan(0));
+
+    producer.close();
+
+    assertEquals(ErrorCode.CLIENT_CLOSED, failureOf(ProducerException.class, done).error());
+  }
+
+  @Test
+  void a_blocked_send_callback_does_not_stop_a_flow_of_the_same_producer() throws Exception {
+    Producer<String, String> producer = Producer.create(settings);
+    CompletableFuture<Done> streamed = new CompletableFuture<>();
+    producer.send(record("tea"), (_, _) -> streamed.join());
+
+    streamed.complete(
+        get(
+            Source.single(new ProducerMessage<>(record("cake"), 0))
+                .via(producer.flow())
+                .runWith(Sink.ignore(), kit.system())));
+
+    assertEquals(2, get(producer.send(record("milk"))).offset());
+  }
+
+  @Test
   void a_plain_sink_completes_only_after_all_records_are_acknowledged() throws Exception {
     broker.withholdResponses();
     CompletionStage<?> done =

@@ -13,7 +13,9 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** When a batch that is not full leaves. Broker 1 leads partitions 0 to 2, and broker 2 the last. */
+/**
+ * When a batch that is not full leaves. Broker 1 leads partitions 0 to 2, and broker 2 the last.
+ */
 class LingerTest {
   private final ProducerFixture producer = ProducerFixture.ready(ProducerFixture.lingering(5));
 
