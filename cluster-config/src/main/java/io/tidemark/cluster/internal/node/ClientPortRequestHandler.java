@@ -3,6 +3,7 @@ package io.tidemark.cluster.internal.node;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.broker.actor.HeldRequests;
 import io.tidemark.internal.channel.ClientRequestHandler;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
@@ -66,13 +67,20 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
 
   private final int brokerId;
   private final BrokerApi broker;
+  private final HeldRequests heldRequests;
   private final ClientQuotas quotas;
   private final int maxFetchBytes;
   private final Semaphore controllerRequestPermits = new Semaphore(MAX_CONTROLLER_REQUESTS);
 
-  ClientPortRequestHandler(int brokerId, BrokerApi broker, ClientQuotas quotas, int maxFetchBytes) {
+  ClientPortRequestHandler(
+      int brokerId,
+      BrokerApi broker,
+      HeldRequests heldRequests,
+      ClientQuotas quotas,
+      int maxFetchBytes) {
     this.brokerId = brokerId;
     this.broker = broker;
+    this.heldRequests = heldRequests;
     this.quotas = quotas;
     this.maxFetchBytes = maxFetchBytes;
   }
@@ -86,7 +94,11 @@ final class ClientPortRequestHandler implements ClientRequestHandler {
   public void handleRequest(
       Caller caller, ReplicaRequest<?> request, Consumer<ReplicaResponse> respond) {
     if (request instanceof ProduceRequest produce) {
-      broker.produce(caller, produce, respond::accept);
+      // A held batch is validated by its replica, because it does not return to this thread.
+      Runnable passOn = () -> broker.sendToReplica(caller, produce, respond::accept);
+      if (!heldRequests.tryHold(produce, passOn)) {
+        broker.produce(caller, produce, respond::accept);
+      }
     } else if (request instanceof FetchRequest fetch
         && fetch.fetcher() instanceof Fetcher.Consumer consumer) {
       broker.sendToReplica(caller, applyFetchLimits(fetch, consumer), respond::accept);

@@ -5,6 +5,7 @@ import com.typesafe.config.Config;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.ClientPort;
 import io.tidemark.internal.broker.access.ResponseDispatchingBroker;
+import io.tidemark.internal.broker.actor.HeldRequests;
 import io.tidemark.internal.channel.ClientRequestHandler;
 import io.tidemark.internal.channel.ConnectionsExtension;
 import io.tidemark.internal.channel.FrameSize;
@@ -79,13 +80,14 @@ public final class ClientPorts {
    *
    * @param ready the ports start accepting connections when this stage completes
    */
-  void serve(int brokerId, BrokerApi broker, CompletionStage<?> ready) {
+  void serve(int brokerId, BrokerApi broker, HeldRequests heldRequests, CompletionStage<?> ready) {
     int maxFetchBytes = FrameSize.maxBytes(config);
     Function<Executor, ClientRequestHandler> handlerFactory =
         executor ->
             new ClientPortRequestHandler(
                 brokerId,
                 new ResponseDispatchingBroker(executor::execute, broker),
+                heldRequests,
                 quotas,
                 maxFetchBytes);
     ready.thenRun(() -> nativePort.serve(handlerFactory));

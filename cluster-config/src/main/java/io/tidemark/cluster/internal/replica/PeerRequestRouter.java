@@ -3,6 +3,7 @@ package io.tidemark.cluster.internal.replica;
 import akka.actor.Address;
 import akka.actor.typed.ActorRef;
 import io.tidemark.cluster.internal.NodeAddresses;
+import io.tidemark.internal.broker.actor.HeldRequests;
 import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
@@ -32,7 +33,8 @@ public record PeerRequestRouter(
     PeerConnections connections,
     LocalReplicas localReplicas,
     Supplier<MetadataImage> image,
-    RequestGate gate)
+    RequestGate gate,
+    HeldRequests heldRequests)
     implements RemoteReplicas {
 
   @Override
@@ -45,9 +47,16 @@ public record PeerRequestRouter(
 
   /**
    * Passes a peer's request to the local replica or its standby, or rejects it if the replica is
-   * not running. A request never starts a replica; only the broker does.
+   * not running. A request never starts a replica; only the broker does. A request for a leader
+   * that is about to start waits in {@link HeldRequests} first.
    */
   public void handleRequest(Ask envelope) {
+    if (!heldRequests.tryHold(envelope.request(), () -> route(envelope))) {
+      route(envelope);
+    }
+  }
+
+  private void route(Ask envelope) {
     if (isFetchFromWrongAddress(
         envelope.request(), envelope.replyTo().path().address(), image.get())) {
       return;

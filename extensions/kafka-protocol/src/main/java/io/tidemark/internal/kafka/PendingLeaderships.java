@@ -3,10 +3,10 @@ package io.tidemark.internal.kafka;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.broker.access.LeadershipWait;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.function.LongPredicate;
@@ -97,18 +97,15 @@ record PendingLeaderships(int brokerId, BrokerApi broker) {
       int partitionIndex,
       long metadataWaitNanos,
       Deque<LongPredicate> waitConditions) {
+    var wait =
+        new LeadershipWait(
+            brokerId, broker::lastLedEpoch, MAX_LEADER_WAIT_NANOS, metadataWaitNanos);
     LongPredicate mustWait =
         waitedNanos -> {
           MetadataImage image = broker.image();
           PartitionId partition =
               new TopicResolver(image).findPartition(topicName, topicId, partitionIndex);
-          PartitionState state = partition == null ? null : image.partition(partition);
-          if (partition == null || state == null) {
-            return waitedNanos < metadataWaitNanos;
-          }
-          return waitedNanos < MAX_LEADER_WAIT_NANOS
-              && state.leader() == brokerId
-              && broker.lastLedEpoch(partition) < state.leaderEpoch();
+          return wait.mustWait(image, partition, waitedNanos);
         };
     if (mustWait.test(0)) {
       waitConditions.add(mustWait);

@@ -99,6 +99,16 @@ public final class LocalReplicas {
 
   private volatile Supplier<List<PartitionId>> loadedPartitions = List::of;
 
+  private volatile Consumer<PartitionId> leadershipListener = partition -> {};
+
+  /**
+   * Sets the listener that learns when a partition's {@link #lastLedEpoch} has changed. It runs on
+   * the replica's thread, and must not block.
+   */
+  public void setLeadershipListener(Consumer<PartitionId> listener) {
+    leadershipListener = listener;
+  }
+
   /** Registers the standby that receives the partition's commands and queries from now on. */
   public void attachStandby(
       PartitionId partition, BiConsumer<SessionRequest, Consumer<Response>> standby) {
@@ -140,7 +150,7 @@ public final class LocalReplicas {
 
   /** Registers a running replica, and returns the object in which it publishes its offsets. */
   ReplicaOffsets register(PartitionId partition, ActorRef<ReplicaMessage> replica) {
-    ReplicaOffsets offsets = new ReplicaOffsets();
+    ReplicaOffsets offsets = new ReplicaOffsets(() -> leadershipListener.accept(partition));
     running.put(
         partition,
         new RunningReplica(
@@ -263,7 +273,7 @@ public final class LocalReplicas {
   /** Combines a replica's published offsets with the log failure that its broker has recorded. */
   public ReplicaStatus status(PartitionId partition, @Nullable String failure, boolean damaged) {
     RunningReplica replica = running.get(partition);
-    return (replica == null ? new ReplicaOffsets() : replica.offsets())
+    return (replica == null ? new ReplicaOffsets(() -> {}) : replica.offsets())
         .status(partition, failure, damaged);
   }
 

@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -51,15 +50,15 @@ public final class ClusterNodes {
 
   private static final Duration METADATA_TIMEOUT = Duration.ofSeconds(30);
 
-  /** A healthy broker learns of a change within milliseconds, so a lookup soon tries again. */
-  private static final Executor AFTER_OUTDATED_RESPONSE =
-      CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS, Runnable::run);
-
   /** Idle readers check for a new leader as often as readers that wait for a response. */
   private static final Executor AFTER_WATCH_INTERVAL =
       CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Runnable::run);
 
-  private static final int MAX_OUTDATED_RETRIES = 3;
+  /**
+   * A healthy broker learns of a change within milliseconds, so a lookup with an outdated response
+   * tries again after 1 ms, and doubles that pause with each of these retries.
+   */
+  private static final int MAX_OUTDATED_RETRIES = 6;
 
   private static final String NOT_READY_MESSAGE =
       "the broker at %s has found no controller since it started; check that most controller quorum voters run";
@@ -245,8 +244,9 @@ public final class ClusterNodes {
                 if (outdatedRetries > 0
                     && FailureCauses.unwrap(failure) instanceof NoResponseException it
                     && it.isOutdated()) {
-                  AFTER_OUTDATED_RESPONSE.execute(
-                      () -> lookUp(topic, remainingAttempts, outdatedRetries - 1, result));
+                  long pauseMs = 1L << (MAX_OUTDATED_RETRIES - outdatedRetries);
+                  CompletableFuture.delayedExecutor(pauseMs, TimeUnit.MILLISECONDS, Runnable::run)
+                      .execute(() -> lookUp(topic, remainingAttempts, outdatedRetries - 1, result));
                 } else {
                   lookUp(topic, remainingAttempts - 1, outdatedRetries, result);
                 }
