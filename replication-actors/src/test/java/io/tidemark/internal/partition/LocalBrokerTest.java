@@ -184,6 +184,21 @@ class LocalBrokerTest {
   }
 
   @Test
+  void a_request_that_the_leadership_listener_sends_finds_the_new_leader_ready() {
+    CompletableFuture<ProduceResponse> response = new CompletableFuture<>();
+    replicas.setLeadershipListener(
+        partition -> {
+          if (broker.lastLedEpoch(partition) == 2) {
+            broker.sendToReplica(Caller.APPLICATION, produce(partition), response::complete);
+          }
+        });
+
+    lead(2);
+
+    assertEquals(ErrorCode.NONE, resultOf(response).error());
+  }
+
+  @Test
   void an_exception_in_a_response_callback_does_not_stop_the_replica() {
     broker.sendToReplica(
         Caller.APPLICATION,

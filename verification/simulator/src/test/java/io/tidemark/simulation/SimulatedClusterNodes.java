@@ -18,7 +18,7 @@ import java.util.function.Consumer;
  * to random brokers, and passes the responses through the real {@link MetadataOrder}.
  */
 final class SimulatedClusterNodes {
-  private static final int MAX_OUTDATED_RETRIES = 6;
+  private static final int MAX_OUTDATED_RETRIES = 3;
 
   private final Simulation sim;
   private final MetadataOrder order = new MetadataOrder();
@@ -63,8 +63,7 @@ final class SimulatedClusterNodes {
           sim.coverage.count("outdated-metadata-rejected");
           order.pollOffsetToConfirm(sim.now).ifPresent(this::askQuorum);
           if (retries > 0) {
-            long pause = MS << (MAX_OUTDATED_RETRIES - retries);
-            sim.clients.after(pause, "another lookup", () -> lookUp(topic, retries - 1, result));
+            sim.clients.after(10 * MS, "another lookup", () -> lookUp(topic, retries - 1, result));
           }
         });
   }

@@ -21,6 +21,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -55,10 +56,16 @@ public final class ClusterNodes {
       CompletableFuture.delayedExecutor(200, TimeUnit.MILLISECONDS, Runnable::run);
 
   /**
-   * A healthy broker learns of a change within milliseconds, so a lookup with an outdated response
-   * tries again after 1 ms, and doubles that pause with each of these retries.
+   * The retries of a lookup with an outdated response that precede the regular ones, after 1, 2 and
+   * 4 ms. A new topic's first record waits for this lookup.
    */
-  private static final int MAX_OUTDATED_RETRIES = 6;
+  private static final int QUICK_RETRIES = 3;
+
+  /** A healthy broker learns of a change within milliseconds, so a lookup soon tries again. */
+  private static final Executor AFTER_OUTDATED_RESPONSE =
+      CompletableFuture.delayedExecutor(10, TimeUnit.MILLISECONDS, Runnable::run);
+
+  private static final int MAX_OUTDATED_RETRIES = 3;
 
   private static final String NOT_READY_MESSAGE =
       "the broker at %s has found no controller since it started; check that most controller quorum voters run";
@@ -118,7 +125,10 @@ public final class ClusterNodes {
         new TopicLookupThrottle(
             topic ->
                 lookUp(
-                    topic, this.bootstrap.size(), MAX_OUTDATED_RETRIES, new CompletableFuture<>()),
+                    topic,
+                    this.bootstrap.size(),
+                    QUICK_RETRIES + MAX_OUTDATED_RETRIES,
+                    new CompletableFuture<>()),
             nanos -> CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, Runnable::run));
   }
 
@@ -244,8 +254,7 @@ public final class ClusterNodes {
                 if (outdatedRetries > 0
                     && FailureCauses.unwrap(failure) instanceof NoResponseException it
                     && it.isOutdated()) {
-                  long pauseMs = 1L << (MAX_OUTDATED_RETRIES - outdatedRetries);
-                  CompletableFuture.delayedExecutor(pauseMs, TimeUnit.MILLISECONDS, Runnable::run)
+                  afterOutdatedResponse(outdatedRetries)
                       .execute(() -> lookUp(topic, remainingAttempts, outdatedRetries - 1, result));
                 } else {
                   lookUp(topic, remainingAttempts - 1, outdatedRetries, result);
@@ -254,6 +263,15 @@ public final class ClusterNodes {
               });
     }
     return result;
+  }
+
+  private static Executor afterOutdatedResponse(int remainingRetries) {
+    int earlierRetries = QUICK_RETRIES + MAX_OUTDATED_RETRIES - remainingRetries;
+    if (earlierRetries >= QUICK_RETRIES) {
+      return AFTER_OUTDATED_RESPONSE;
+    }
+    return CompletableFuture.delayedExecutor(
+        1L << earlierRetries, TimeUnit.MILLISECONDS, Runnable::run);
   }
 
   private CompletionStage<ControllerAnswered> confirmMetadataOffset() {
