@@ -2,16 +2,20 @@ package io.tidemark.bench.budget;
 
 import static io.tidemark.internal.cli.local.BlockingRequests.await;
 
+import akka.actor.typed.ActorSystem;
+import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
+import io.tidemark.client.TidemarkClient;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
-import java.time.Duration;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 
 /**
  * The workloads {@code lone} and {@code batches} of the performance regression check {@code bench
@@ -26,6 +30,7 @@ final class ProduceWorkload implements BudgetWorkload {
   private final int recordsPerBatch;
   private final byte[] value = new byte[RECORD_BYTES];
   private Producer<ByteBuffer, ByteBuffer> producer;
+  private Executor sendingThread = Runnable::run;
 
   private ProduceWorkload(String name, int batches, int recordsPerBatch) {
     this.name = name;
@@ -51,26 +56,45 @@ final class ProduceWorkload implements BudgetWorkload {
   public void prepare(ProcessCluster cluster) throws Exception {
     await(cluster.client().createTopic(name, 1, cluster.nodes().count(), Map.of()));
     cluster.awaitInSync("topic ready", name);
-    // Only the flush sends a batch: it is never full, and never lingers long enough.
+    TidemarkClient client = cluster.client();
+    if (recordsPerBatch > 1) {
+      // A producer sends whatever records it has when its actor runs. That actor cannot run while
+      // its only thread is sending, so each batch has exactly the intended size.
+      ActorSystem<Void> system = newSystemWithOneThread(cluster);
+      sendingThread = system.executionContext();
+      client = TidemarkClient.connect(system, cluster.nodes().clientAddresses());
+    }
     producer =
         Producer.create(
             ProducerSettings.create(
-                    cluster.client(),
-                    Serializer.byteBuffer(),
-                    (String to, ByteBuffer shared) -> shared)
-                .withLinger(Duration.ofSeconds(10)));
+                client, Serializer.byteBuffer(), (String to, ByteBuffer shared) -> shared));
+  }
+
+  private static ActorSystem<Void> newSystemWithOneThread(ProcessCluster cluster) {
+    ActorSystem<Void> system =
+        ProcessCluster.newClientSystem(
+            ConfigFactory.parseString(
+                    "akka.actor.default-dispatcher.fork-join-executor.parallelism-max = 1")
+                .withFallback(cluster.system().settings().config()));
+    Runnable terminate = system::terminate;
+    cluster.system().classicSystem().registerOnTermination(terminate);
+    return system;
   }
 
   @Override
   public long run() throws Exception {
     for (int batch = 0; batch < batches; batch++) {
-      CompletionStage<RecordMetadata> last = null;
-      for (int i = 0; i < recordsPerBatch; i++) {
-        last = producer.send(new ProducerRecord<>(name, 0, null, ByteBuffer.wrap(value)));
-      }
-      await(producer.flush());
-      await(last);
+      await(CompletableFuture.supplyAsync(this::sendBatch, sendingThread).thenCompose(it -> it));
     }
     return (long) batches * recordsPerBatch;
+  }
+
+  /** Sends the records of one batch, and returns the result of the last. */
+  private CompletionStage<RecordMetadata> sendBatch() {
+    CompletionStage<RecordMetadata> last = null;
+    for (int i = 0; i < recordsPerBatch; i++) {
+      last = producer.send(new ProducerRecord<>(name, 0, null, ByteBuffer.wrap(value)));
+    }
+    return last;
   }
 }

@@ -44,8 +44,7 @@ import picocli.CommandLine.Option;
       "Writes at a fixed rate without waiting for earlier records (an open loop), and reports how"
           + " long it took from the time at which each record was to be sent until its acknowledgement, and until a consumer had it (end to end). This"
           + " includes the time that a record waited behind a slow one.",
-      "The producer's linger, 5 ms by default, is part of it; --linger 0 shows the cluster's own"
-          + " share."
+      "Behind another request, a record also waits for up to the producer's linger, 5 ms by default."
     })
 public final class LatencyCommand implements Callable<Integer> {
   private static final int MAX_RATE = 10_000_000;
