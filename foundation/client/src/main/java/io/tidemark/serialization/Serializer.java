@@ -52,7 +52,15 @@ public interface Serializer<T> {
 
   /** Returns a serializer for UTF-8 text, which fails on an unpaired surrogate. */
   static Serializer<String> string() {
-    return (topic, data) -> StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(data));
+    return (topic, data) -> {
+      for (int i = 0; i < data.length(); i++) {
+        if (Character.isSurrogate(data.charAt(i))) {
+          // An encoder is much slower, but getBytes would replace an unpaired surrogate with '?'.
+          return StandardCharsets.UTF_8.newEncoder().encode(CharBuffer.wrap(data));
+        }
+      }
+      return ByteBuffer.wrap(data.getBytes(StandardCharsets.UTF_8));
+    };
   }
 
   /**

@@ -23,6 +23,7 @@ import java.lang.annotation.RetentionPolicy;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.Optional;
 import org.junit.jupiter.api.AfterAll;
@@ -224,6 +225,18 @@ class SerializersTest {
     assertTrue(
         failure.getMessage().startsWith("the value of a record for topic orders cannot be seri"),
         failure.getMessage());
+  }
+
+  @Test
+  void text_is_encoded_as_utf_8_with_and_without_surrogate_pairs() throws Exception {
+    assertEquals(
+        ByteBuffer.wrap(HexFormat.of().parseHex("3fc3a9e282ac")),
+        Serializer.string().serialize("orders", "?é€"));
+    assertEquals(
+        ByteBuffer.wrap(HexFormat.of().parseHex("61f09f8db5")),
+        Serializer.string().serialize("orders", "a" + Character.toString(0x1f375)));
+    assertThrows(
+        CharacterCodingException.class, () -> Serializer.string().serialize("orders", "a\udf75b"));
   }
 
   @Test
