@@ -109,6 +109,10 @@ public final class LocalReplicas {
     leadershipListener = listener;
   }
 
+  void reportLeadershipStarted(PartitionId partition) {
+    leadershipListener.accept(partition);
+  }
+
   /** Registers the standby that receives the partition's commands and queries from now on. */
   public void attachStandby(
       PartitionId partition, BiConsumer<SessionRequest, Consumer<Response>> standby) {
@@ -150,7 +154,7 @@ public final class LocalReplicas {
 
   /** Registers a running replica, and returns the object in which it publishes its offsets. */
   ReplicaOffsets register(PartitionId partition, ActorRef<ReplicaMessage> replica) {
-    ReplicaOffsets offsets = new ReplicaOffsets(() -> leadershipListener.accept(partition));
+    ReplicaOffsets offsets = new ReplicaOffsets();
     running.put(
         partition,
         new RunningReplica(
@@ -273,7 +277,7 @@ public final class LocalReplicas {
   /** Combines a replica's published offsets with the log failure that its broker has recorded. */
   public ReplicaStatus status(PartitionId partition, @Nullable String failure, boolean damaged) {
     RunningReplica replica = running.get(partition);
-    return (replica == null ? new ReplicaOffsets(() -> {}) : replica.offsets())
+    return (replica == null ? new ReplicaOffsets() : replica.offsets())
         .status(partition, failure, damaged);
   }
 

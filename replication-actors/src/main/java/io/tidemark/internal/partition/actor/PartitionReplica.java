@@ -420,7 +420,11 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     deadlineTimer.schedule(core.nextDeadline(now), now);
     maintenance.maybeReleaseReadAhead(core.hasRestoreTurn());
     recordWaiters.wakeReady();
+    int ledEpochBefore = offsets.lastLedEpoch();
     offsets.update(core);
+    if (offsets.lastLedEpoch() != ledEpochBefore) {
+      node.localReplicas().reportLeadershipStarted(partition);
+    }
     return this;
   }
 

@@ -35,11 +35,6 @@ final class ReplicaOffsets {
       new AtomicReference<>(ReplicaWait.of(ReplicaWait.Stage.LOG_RECOVERY));
   private final AtomicInteger lastLedEpoch = new AtomicInteger(-1);
   private final AtomicLong followersLagSinceNanos = new AtomicLong(Long.MAX_VALUE);
-  private final Runnable onLeadershipStarted;
-
-  ReplicaOffsets(Runnable onLeadershipStarted) {
-    this.onLeadershipStarted = onLeadershipStarted;
-  }
 
   /**
    * Returns the longest lag of a follower. It is computed on each call, because a silent follower's
@@ -65,9 +60,8 @@ final class ReplicaOffsets {
 
   /** Publishes the core's current values. Only the replica's actor calls this. */
   void update(ReplicaCore core) {
-    if (core.isLeader() && lastLedEpoch.get() != core.leaderEpoch()) {
-      lastLedEpoch.set(core.leaderEpoch());
-      onLeadershipStarted.run();
+    if (core.isLeader()) {
+      lastLedEpoch.setRelease(core.leaderEpoch());
     }
     waitsFor.setRelease(core.waitsFor());
     LogState log = core.log();
