@@ -158,6 +158,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   /** Whether the broker has ordered the stop, or has been told of the failure. */
   private boolean brokerKnowsOfStop;
 
+  /** The last leader epoch whose start this replica has reported to the node, or −1 for none. */
+  private int reportedLedEpoch = -1;
+
   private PartitionReplica(
       ActorContext<ReplicaMessage> context,
       TimerScheduler<ReplicaMessage> timers,
@@ -420,9 +423,9 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     deadlineTimer.schedule(core.nextDeadline(now), now);
     maintenance.maybeReleaseReadAhead(core.hasRestoreTurn());
     recordWaiters.wakeReady();
-    int ledEpochBefore = offsets.lastLedEpoch();
     offsets.update(core);
-    if (offsets.lastLedEpoch() != ledEpochBefore) {
+    if (offsets.lastLedEpoch() != reportedLedEpoch) {
+      reportedLedEpoch = offsets.lastLedEpoch();
       node.localReplicas().reportLeadershipStarted(partition);
     }
     return this;
