@@ -3,6 +3,8 @@ package io.tidemark.internal.partition;
 import static io.tidemark.internal.partition.ScenarioBatches.batch;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import akka.actor.testkit.typed.javadsl.TestProbe;
@@ -10,7 +12,6 @@ import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.actor.LocalBroker;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -29,6 +30,7 @@ import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replication.ReadableRange;
 import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import io.tidemark.internal.security.Authorizer;
 import io.tidemark.internal.security.Caller;
@@ -38,10 +40,10 @@ import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -51,7 +53,6 @@ class LocalBrokerTest {
   private static final int SELF = 1;
   private static final PartitionId PARTITION = new PartitionId(new UUID(3, 4), 0);
   private static final PartitionId ELSEWHERE = new PartitionId(new UUID(3, 4), 1);
-  private static final Duration LONG = Duration.ofMinutes(10);
   private static final String CONFIG =
       """
       test.journal {
@@ -160,11 +161,18 @@ class LocalBrokerTest {
     return future.orTimeout(20, TimeUnit.SECONDS).join();
   }
 
-  private CompletableFuture<Optional<PartitionId>> await(PartitionId partition, Duration limit) {
-    CompletableFuture<Optional<PartitionId>> ready = new CompletableFuture<>();
-    broker.awaitRecords(
-        Map.of(partition, 0L), IsolationLevel.READ_UNCOMMITTED, limit, ready::complete);
-    return ready;
+  /** Returns the range of a leader that has started, and so changes no further by itself. */
+  private ReadableRange settledRange() {
+    responseTo(produce(PARTITION));
+    // The replica publishes its range after it has responded, but before its next request.
+    responseTo(fetch(0));
+    return broker.readableRange(PARTITION);
+  }
+
+  private CompletableFuture<Boolean> awaitChange(PartitionId partition, ReadableRange seen) {
+    CompletableFuture<Boolean> changed = new CompletableFuture<>();
+    broker.awaitChange(partition, seen, () -> changed.complete(true));
+    return changed;
   }
 
   @Test
@@ -223,25 +231,45 @@ class LocalBrokerTest {
   }
 
   @Test
-  void a_waiting_caller_is_notified_of_new_records_and_of_its_timeout() {
-    CompletableFuture<Optional<PartitionId>> records = await(PARTITION, LONG);
-    assertEquals(Optional.empty(), resultOf(await(PARTITION, Duration.ofMillis(1))));
-    assertFalse(records.isDone());
+  void a_waiting_caller_is_notified_of_new_records_unless_it_has_cancelled() {
+    ReadableRange seen = settledRange();
+    AtomicInteger cancelledCalls = new AtomicInteger();
+    CompletableFuture<Boolean> changed = awaitChange(PARTITION, seen);
+    broker.awaitChange(PARTITION, seen, cancelledCalls::incrementAndGet).run();
+    responseTo(fetch(0));
+    assertFalse(changed.isDone());
 
-    responseTo(produce(PARTITION));
+    assertEquals(new ReadableRange(1, true, 0, 2, 2), settledRange());
 
-    assertEquals(Optional.of(PARTITION), resultOf(records));
-    assertEquals(
-        Optional.of(PARTITION), resultOf(await(PARTITION, LONG)), "there are some already");
-    assertEquals(Optional.of(ELSEWHERE), resultOf(await(ELSEWHERE, LONG)), "not led here");
+    assertTrue(changed.isDone());
+    assertEquals(0, cancelledCalls.get());
+  }
+
+  @Test
+  void a_caller_is_notified_at_once_if_its_range_is_outdated_or_there_is_no_replica() {
+    ReadableRange outdated = settledRange();
+    settledRange();
+
+    assertTrue(awaitChange(PARTITION, outdated).isDone());
+    assertTrue(awaitChange(ELSEWHERE, outdated).isDone());
   }
 
   @Test
   void a_waiting_caller_is_notified_of_a_new_leader_epoch() {
-    CompletableFuture<Optional<PartitionId>> ready = await(PARTITION, LONG);
+    CompletableFuture<Boolean> changed = awaitChange(PARTITION, settledRange());
 
     lead(2);
 
-    assertEquals(Optional.of(PARTITION), resultOf(ready));
+    assertTrue(resultOf(changed));
+  }
+
+  @Test
+  void a_waiting_caller_is_notified_when_the_replica_stops() {
+    CompletableFuture<Boolean> changed = awaitChange(PARTITION, settledRange());
+
+    kit.stop(replica);
+
+    assertTrue(resultOf(changed));
+    assertNull(broker.readableRange(PARTITION));
   }
 }

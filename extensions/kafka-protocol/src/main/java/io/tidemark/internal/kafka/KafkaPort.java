@@ -117,7 +117,12 @@ final class KafkaPort implements ClientPort {
             KafkaConnectionLoop.MAX_REQUEST_BYTES);
     RequestRouter router =
         new RequestRouter(
-            brokerId, broker, settings, clientMemory, task -> requireLoop().execute(task));
+            brokerId,
+            broker,
+            settings,
+            new RequestRouter.Memory(
+                clientMemory, memory.open(MemoryCategory.REQUESTS, "kafka-port")),
+            task -> requireLoop().execute(task));
     ChannelBuilder channelBuilder =
         settings.security().createChannelBuilder(router::apiVersionsResponse, broker::image);
     TlsKeyRotation keyRotation =

@@ -21,6 +21,7 @@ import io.tidemark.internal.kafka.transaction.HangingTransactionRequests;
 import io.tidemark.internal.kafka.transaction.InitProducerIdRequests;
 import io.tidemark.internal.kafka.transaction.TransactionListingRequests;
 import io.tidemark.internal.kafka.transaction.TransactionRequests;
+import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.RateLimitedLogger;
@@ -59,6 +60,9 @@ import org.apache.kafka.common.security.auth.SecurityProtocol;
  */
 final class RequestRouter {
 
+  /** The memory on which the handlers draw. */
+  record Memory(ClientMemoryLimiter clients, MemoryAccount fetchSessions) {}
+
   private static final ListenerName LISTENER =
       ListenerName.forSecurityProtocol(SecurityProtocol.PLAINTEXT);
 
@@ -84,11 +88,11 @@ final class RequestRouter {
       int brokerId,
       BrokerApi localBroker,
       KafkaSettings settings,
-      ClientMemoryLimiter clientMemory,
+      Memory memory,
       Executor networkThread) {
     BrokerApi broker = new ResponseDispatchingBroker(networkThread::execute, localBroker);
     this.networkThread = networkThread;
-    this.clientMemory = clientMemory;
+    this.clientMemory = memory.clients();
     this.pendingLeaderships = new PendingLeaderships(brokerId, broker);
     this.catchUp = new MetadataCatchUp(broker);
     this.handlers = new ApiHandlers(broker);
@@ -98,7 +102,9 @@ final class RequestRouter {
         ApiKeys.METADATA,
         new MetadataRequests(brokerId, broker, settings.newTopics())::handleMetadata);
     handlers.registerWithClientId(ApiKeys.PRODUCE, produceRequests::handleProduce);
-    handlers.register(ApiKeys.FETCH, new FetchRequests(broker, clientMemory)::handleFetch);
+    handlers.register(
+        ApiKeys.FETCH,
+        new FetchRequests(broker, clientMemory, memory.fetchSessions())::handleFetch);
     handlers.register(ApiKeys.LIST_OFFSETS, new ListOffsetsRequests(broker)::handleListOffsets);
     handlers.registerWithClientId(
         ApiKeys.INIT_PRODUCER_ID, new InitProducerIdRequests(broker)::handleInitProducerId);

@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker.access;
 
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
@@ -12,11 +11,11 @@ import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replication.ReadableRange;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
@@ -66,21 +65,23 @@ public interface BrokerApi {
   }
 
   /**
-   * Waits until one of this broker's replicas has more records to read. Use it for fetches from
-   * many partitions: first request each one without a wait, then wait here for those without
-   * records.
-   *
-   * @param fetchOffsets the next offset to read, by partition
-   * @param isolation with READ_COMMITTED, records of open transactions do not end the wait
-   * @param maxWait maximum time to wait
-   * @param callback called once, with a partition that has new records or a new leader; with an
-   *     empty value when the time is up
+   * Returns what consumers can read of this broker's replica, without sending it a message. The
+   * result is null if no replica is running, or if its log is still being recovered.
    */
-  void awaitRecords(
-      Map<PartitionId, Long> fetchOffsets,
-      IsolationLevel isolation,
-      Duration maxWait,
-      Consumer<Optional<PartitionId>> callback);
+  @Nullable ReadableRange readableRange(PartitionId partition);
+
+  /**
+   * Waits until a replica has new records, has another leader epoch or log start offset, or stops.
+   * Use it for fetches from many partitions: take the {@link #readableRange}, fetch without a wait,
+   * and then wait here if there were no records.
+   *
+   * @param onChange runs once, as soon as the replica's range is not {@code seen}
+   * @return the action that cancels the wait. A wait has no timeout, and holds memory until it ends
+   */
+  Runnable awaitChange(PartitionId partition, ReadableRange seen, Runnable onChange);
+
+  /** Runs the task after the delay, and returns the action that cancels it. */
+  Runnable schedule(Duration delay, Runnable task);
 
   /**
    * Sends a request to a group's coordinator on this broker. The coordinator is the leader of the

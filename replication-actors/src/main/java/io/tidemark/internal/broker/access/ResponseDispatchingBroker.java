@@ -1,6 +1,5 @@
 package io.tidemark.internal.broker.access;
 
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
@@ -14,11 +13,11 @@ import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
+import io.tidemark.internal.replication.ReadableRange;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
 import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
@@ -29,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * callbacks run on the thread of the network listener that serves the client. Processing the
  * response to a large request could otherwise delay replicas, coordinators or heartbeats.
  *
- * <p>Produce and fetch responses stay on the replica's thread, because switching threads for each
- * partition would cost more than handling them. Responses from state machines and the journal also
- * stay on the thread that built them.
+ * <p>Produce and fetch responses, and the notices of new records, stay on the replica's thread,
+ * because switching threads for each partition would cost more than handling them. Responses from
+ * state machines and the journal also stay on the thread that built them.
  *
  * @param listenerThread runs a task on the network listener's thread
  */
@@ -69,12 +68,18 @@ public record ResponseDispatchingBroker(Consumer<Runnable> listenerThread, Broke
   }
 
   @Override
-  public void awaitRecords(
-      Map<PartitionId, Long> fetchOffsets,
-      IsolationLevel isolation,
-      Duration maxWait,
-      Consumer<Optional<PartitionId>> callback) {
-    broker.awaitRecords(fetchOffsets, isolation, maxWait, onListenerThread(callback));
+  public @Nullable ReadableRange readableRange(PartitionId partition) {
+    return broker.readableRange(partition);
+  }
+
+  @Override
+  public Runnable awaitChange(PartitionId partition, ReadableRange seen, Runnable onChange) {
+    return broker.awaitChange(partition, seen, onChange);
+  }
+
+  @Override
+  public Runnable schedule(Duration delay, Runnable task) {
+    return broker.schedule(delay, () -> listenerThread.accept(task));
   }
 
   @Override

@@ -7,16 +7,13 @@ import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.AskPattern;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
-import io.tidemark.internal.partition.NewRecordWaiters.WakeUp;
 import io.tidemark.internal.partition.actor.LocalReplicas;
-import io.tidemark.internal.partition.actor.PartitionReplica.AwaitRecords;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
@@ -29,6 +26,7 @@ import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.record.ProducerIds;
+import io.tidemark.internal.replication.ReadableRange;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ProducerIdOwnership;
 import io.tidemark.internal.security.RequestGate;
@@ -39,9 +37,7 @@ import io.tidemark.internal.wire.BrokerMessage.DescribeTopic;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.ObjLongConsumer;
@@ -125,38 +121,20 @@ public final class LocalBroker implements BrokerApi {
   }
 
   @Override
-  public void awaitRecords(
-      Map<PartitionId, Long> fetchOffsets,
-      IsolationLevel isolation,
-      Duration maxWait,
-      Consumer<Optional<PartitionId>> callback) {
-    AtomicBoolean isOver = new AtomicBoolean();
-    Consumer<Optional<PartitionId>> safeCallback = catchingExceptions(callback);
-    Cancellable timer =
-        system
-            .scheduler()
-            .scheduleOnce(
-                maxWait,
-                () -> runOnce(isOver, () -> safeCallback.accept(Optional.empty())),
-                dispatcher);
-    fetchOffsets.forEach(
-        (partition, offset) -> {
-          Runnable wake =
-              () ->
-                  runOnce(
-                      isOver,
-                      () -> {
-                        // Otherwise the timer keeps the caller's callback in memory until it fires.
-                        timer.cancel();
-                        safeCallback.accept(Optional.of(partition));
-                      });
-          ActorRef<ReplicaMessage> replica = replicas.find(partition);
-          if (replica == null) {
-            wake.run();
-          } else {
-            replica.tell(new AwaitRecords(offset, isolation, wakeUp(isOver, wake)));
-          }
-        });
+  public @Nullable ReadableRange readableRange(PartitionId partition) {
+    return replicas.readableRange(partition);
+  }
+
+  @Override
+  public Runnable awaitChange(PartitionId partition, ReadableRange seen, Runnable onChange) {
+    Consumer<PartitionId> callback = catchingExceptions(_ -> onChange.run());
+    return replicas.awaitChange(partition, seen, () -> callback.accept(partition));
+  }
+
+  @Override
+  public Runnable schedule(Duration delay, Runnable task) {
+    Cancellable timer = system.scheduler().scheduleOnce(delay, task, dispatcher);
+    return timer::cancel;
   }
 
   /**
@@ -169,26 +147,6 @@ public final class LocalBroker implements BrokerApi {
         callback.accept(response);
       } catch (RuntimeException e) {
         LOG.error("A module of this node failed when it got the broker's answer {}", response, e);
-      }
-    };
-  }
-
-  private static void runOnce(AtomicBoolean isOver, Runnable action) {
-    if (isOver.compareAndSet(false, true)) {
-      action.run();
-    }
-  }
-
-  private static WakeUp wakeUp(AtomicBoolean isOver, Runnable wake) {
-    return new WakeUp() {
-      @Override
-      public void wake() {
-        wake.run();
-      }
-
-      @Override
-      public boolean isDone() {
-        return isOver.get();
       }
     };
   }

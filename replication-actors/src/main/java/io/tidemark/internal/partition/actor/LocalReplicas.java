@@ -16,6 +16,7 @@ import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
 import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.record.RecordBatch;
+import io.tidemark.internal.replication.ReadableRange;
 import io.tidemark.internal.replication.ReplicaWait;
 import io.tidemark.internal.wire.ReplicaMessage;
 import java.util.List;
@@ -155,10 +156,15 @@ public final class LocalReplicas {
   /** Registers a running replica, and returns the object in which it publishes its offsets. */
   ReplicaOffsets register(PartitionId partition, ActorRef<ReplicaMessage> replica) {
     ReplicaOffsets offsets = new ReplicaOffsets();
-    running.put(
-        partition,
-        new RunningReplica(
-            replica, ConcurrentHashMap.newKeySet(), offsets, new AtomicReference<>()));
+    RunningReplica replaced =
+        running.put(
+            partition,
+            new RunningReplica(
+                replica, ConcurrentHashMap.newKeySet(), offsets, new AtomicReference<>()));
+    if (replaced != null) {
+      // Its waiting callers would otherwise never learn of the new replica's records.
+      replaced.offsets().readableRange().publish(null);
+    }
     return offsets;
   }
 
@@ -182,6 +188,7 @@ public final class LocalReplicas {
     if (stopped != null && stopped.ref().equals(replica)) {
       running.remove(partition, stopped);
       stopped.pending().forEach(each -> reject(stopped, each));
+      stopped.offsets().readableRange().publish(null);
     }
   }
 
@@ -196,6 +203,26 @@ public final class LocalReplicas {
   public int lastLedEpoch(PartitionId partition) {
     RunningReplica replica = running.get(partition);
     return replica == null ? -1 : replica.offsets().lastLedEpoch();
+  }
+
+  /** Returns what consumers can read of the replica, or null if none with a log is running. */
+  public @Nullable ReadableRange readableRange(PartitionId partition) {
+    RunningReplica replica = running.get(partition);
+    return replica == null ? null : replica.offsets().readableRange().current();
+  }
+
+  /**
+   * Runs the callback once, as soon as the replica's {@link #readableRange} is not the given one.
+   *
+   * @return the action that cancels the wait
+   */
+  public Runnable awaitChange(PartitionId partition, ReadableRange seen, Runnable onChange) {
+    RunningReplica replica = running.get(partition);
+    if (replica == null) {
+      onChange.run();
+      return () -> {};
+    }
+    return replica.offsets().readableRange().awaitChange(seen, onChange);
   }
 
   /** Returns the actor of the partition's replica, or null if none runs here. */

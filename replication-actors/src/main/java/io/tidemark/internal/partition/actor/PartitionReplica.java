@@ -9,7 +9,6 @@ import akka.actor.typed.javadsl.ActorContext;
 import akka.actor.typed.javadsl.Behaviors;
 import akka.actor.typed.javadsl.Receive;
 import akka.actor.typed.javadsl.TimerScheduler;
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.channel.PeerConnections;
 import io.tidemark.internal.clock.actor.ClusterClock;
 import io.tidemark.internal.log.LogDamage;
@@ -17,7 +16,6 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.actor.PartitionLog;
 import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
-import io.tidemark.internal.partition.NewRecordWaiters;
 import io.tidemark.internal.partition.PendingRequests;
 import io.tidemark.internal.partition.ReplicaCore;
 import io.tidemark.internal.partition.model.PartitionView;
@@ -64,13 +62,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   /** Stops the replica so that its log can be deleted; {@link ReplicaRemoved} confirms it. */
   public record Remove() implements PartitionReplicaMessage {}
-
-  /**
-   * Runs {@code ready} when there are readable records at or after this offset, or when the
-   * replica's role has changed. Does not run it when the replica stops first.
-   */
-  public record AwaitRecords(long offset, IsolationLevel isolation, NewRecordWaiters.WakeUp ready)
-      implements PartitionReplicaMessage {}
 
   /** Requests the log end for the controller, which is electing a leader. */
   public record ReportLogEnd(ActorRef<ReplicaMessage.LogEndDescribed> replyTo)
@@ -135,7 +126,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
   private final DeadlineTimer deadlineTimer;
   private final ReplicaOffsets offsets;
   private final TruncationRecorder truncations;
-  private final NewRecordWaiters recordWaiters;
   private final ActorRef<ReplicaMessage.ControllerAnswered> controllerAdapter;
 
   private boolean removed;
@@ -193,7 +183,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
             log::diskSpace,
             node.backups().uploads());
     this.core = new ReplicaCore(node.self(), partition, node.settings(), resources);
-    this.recordWaiters = new NewRecordWaiters(core);
     this.fetchResponder =
         new FetchResponder(context, this::partitionName, node.self(), log, pendingRequests);
     ReplicaBackups backups = node.backups().open(context, partition, log, this::reportIfDamaged);
@@ -268,7 +257,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
       // Reading records
       case FetchResponder.ReadCompleted read -> onReadCompleted(read);
       case FetchResponder.RecordsSent sent -> onRecordsSent(sent);
-      case AwaitRecords await -> onAwaitRecords(await);
       case ExpireCache tick -> onExpireCache(tick);
 
       // Retention, compaction and backups
@@ -382,7 +370,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
     recyclesFetchBuffers = !update.view().topic().internal();
     log.fetchBuffers().cancel();
-    recordWaiters.wakeAll();
     node.broker().tell(new ViewReceived(partition, update.view()));
     runCore(new ReplicaInput.ViewChanged(update.view()));
     maintenance.scheduleRetentionChecks(
@@ -422,7 +409,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
     }
     deadlineTimer.schedule(core.nextDeadline(now), now);
     maintenance.maybeReleaseReadAhead(core.hasRestoreTurn());
-    recordWaiters.wakeReady();
     offsets.update(core);
     if (offsets.lastLedEpoch() != reportedLedEpoch) {
       reportedLedEpoch = offsets.lastLedEpoch();
@@ -491,11 +477,6 @@ public final class PartitionReplica extends AbstractBehavior<ReplicaMessage> {
 
   private Behavior<ReplicaMessage> onRecordsSent(FetchResponder.RecordsSent sent) {
     return runCore(new ReplicaInput.RecordsSent(sent.bytes()));
-  }
-
-  private Behavior<ReplicaMessage> onAwaitRecords(AwaitRecords await) {
-    recordWaiters.add(await.offset(), await.isolation(), await.ready());
-    return this;
   }
 
   private Behavior<ReplicaMessage> onExpireCache(ExpireCache tick) {

@@ -11,7 +11,6 @@ import io.tidemark.internal.wire.ReplicaMessage;
 public sealed interface PartitionReplicaMessage extends ReplicaMessage.Local
     permits PartitionReplica.UpdateView,
         PartitionReplica.Remove,
-        PartitionReplica.AwaitRecords,
         PartitionReplica.ReportLogEnd,
         PartitionReplica.Stop,
         PartitionReplica.WrappedLogNotice,

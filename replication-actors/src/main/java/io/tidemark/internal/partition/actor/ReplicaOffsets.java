@@ -8,6 +8,7 @@ import io.tidemark.internal.partition.ReplicaCore;
 import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.partition.compaction.CompactionStatus;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.replication.ReadableRange;
 import io.tidemark.internal.replication.ReplicaWait;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -35,6 +36,7 @@ final class ReplicaOffsets {
       new AtomicReference<>(ReplicaWait.of(ReplicaWait.Stage.LOG_RECOVERY));
   private final AtomicInteger lastLedEpoch = new AtomicInteger(-1);
   private final AtomicLong followersLagSinceNanos = new AtomicLong(Long.MAX_VALUE);
+  private final ReadableRangeWatch readableRange = new ReadableRangeWatch();
 
   /**
    * Returns the longest lag of a follower. It is computed on each call, because a silent follower's
@@ -58,6 +60,10 @@ final class ReplicaOffsets {
     return endOffset.get();
   }
 
+  ReadableRangeWatch readableRange() {
+    return readableRange;
+  }
+
   /** Publishes the core's current values. Only the replica's actor calls this. */
   void update(ReplicaCore core) {
     if (core.isLeader()) {
@@ -74,6 +80,13 @@ final class ReplicaOffsets {
       compaction.setRelease(core.compactionStatus());
       aheadOfLeader.setRelease(core.isAheadOfLeader());
       archiveFailure.setRelease(core.archiveFailure());
+      readableRange.publish(
+          new ReadableRange(
+              core.leaderEpoch(),
+              core.isLeader(),
+              log.startOffset(),
+              log.lastStableOffset(core.highWatermark()),
+              core.highWatermark()));
     }
   }
 

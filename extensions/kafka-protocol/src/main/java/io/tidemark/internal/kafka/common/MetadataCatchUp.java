@@ -1,13 +1,11 @@
 package io.tidemark.internal.kafka.common;
 
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.protocol.controller.ControllerRequest.ConfirmMetadataOffset;
 import io.tidemark.internal.security.Caller;
 import java.time.Duration;
 import java.util.EnumSet;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.protocol.ApiKeys;
@@ -68,8 +66,7 @@ public final class MetadataCatchUp {
             overdueConfirmations--;
           }
         });
-    runAfter(
-        broker,
+    broker.schedule(
         CONFIRMATION_TIMEOUT,
         () -> {
           if (committedOffset.complete(0L)) {
@@ -102,12 +99,7 @@ public final class MetadataCatchUp {
     if (remainingPolls == 0 || broker.image().nextOffset() >= offset) {
       action.run();
     } else {
-      runAfter(broker, POLL_INTERVAL, () -> poll(broker, offset, remainingPolls - 1, action));
+      broker.schedule(POLL_INTERVAL, () -> poll(broker, offset, remainingPolls - 1, action));
     }
-  }
-
-  private static void runAfter(BrokerApi broker, Duration delay, Runnable action) {
-    // A wait for no partitions serves as a timer.
-    broker.awaitRecords(Map.of(), IsolationLevel.READ_UNCOMMITTED, delay, ignored -> action.run());
   }
 }

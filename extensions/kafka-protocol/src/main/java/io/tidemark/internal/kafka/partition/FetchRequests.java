@@ -2,29 +2,24 @@ package io.tidemark.internal.kafka.partition;
 
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.TopicResolver;
+import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.metadata.RegisteredBroker;
-import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ClientMemoryLimiter;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.ThreadLocalRandom;
 import java.util.function.Consumer;
-import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
-import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
 import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.FetchableTopicResponse;
-import org.apache.kafka.common.message.FetchResponseData.PartitionData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.FetchRequest;
+import org.apache.kafka.common.requests.FetchResponse;
 
 /**
- * Handles the Fetch requests of Kafka consumers. It resolves the requested partitions, and starts a
- * {@link FetchOperation} to read them. Incremental fetch sessions (KIP-227) are not supported:
- * every response has session ID 0, which tells the consumer to list all its partitions in each
- * request.
+ * Handles the Fetch requests of Kafka consumers. It finds each request's {@link FetchSession},
+ * starts a {@link FetchOperation} to read the partitions that may have changed, and builds the
+ * response. Only the port's network thread may pass it requests.
  */
 public final class FetchRequests {
 
@@ -33,48 +28,52 @@ public final class FetchRequests {
 
   private final BrokerApi broker;
   private final ClientMemoryLimiter memory;
+  private final FetchSessionCache sessions;
 
-  public FetchRequests(BrokerApi broker, ClientMemoryLimiter memory) {
+  public FetchRequests(BrokerApi broker, ClientMemoryLimiter memory, MemoryAccount sessionMemory) {
     this.memory = memory;
     this.broker = broker;
+    this.sessions =
+        new FetchSessionCache(
+            sessionMemory, () -> ThreadLocalRandom.current().nextInt(1, Integer.MAX_VALUE));
   }
 
   public void handleFetch(FetchRequest request, Caller caller, Consumer<AbstractResponse> respond) {
-    FetchRequestData data = request.data();
-    FetchResponseData response = new FetchResponseData();
-    Runnable sendResponse =
-        () -> {
-          if (request.version() >= FIRST_VERSION_WITH_NODE_ENDPOINTS) {
-            addLeaderEndpoints(response);
-          }
-          respond.accept(org.apache.kafka.common.requests.FetchResponse.of(response));
-        };
-    if (data.sessionId() != 0) {
-      response.setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code());
-      sendResponse.run();
-      return;
+    switch (sessions.admit(request, caller, System.nanoTime())) {
+      case FetchSessionCache.Rejected(Errors error) ->
+          respond.accept(FetchResponse.of(new FetchResponseData().setErrorCode(error.code())));
+      case FetchSessionCache.Admitted admitted ->
+          new FetchOperation(broker, caller, request, admitted.session(), memory)
+              .start(fetches -> respond.accept(responseOf(fetches, admitted, request.version())));
     }
-    List<PartitionFetch> fetches = new ArrayList<>();
-    boolean hasError = false;
-    TopicResolver topics = new TopicResolver(broker.image());
-    for (FetchTopic topic : data.topics()) {
-      FetchableTopicResponse topicResponse =
-          new FetchableTopicResponse().setTopic(topic.topic()).setTopicId(topic.topicId());
-      response.responses().add(topicResponse);
-      for (FetchPartition partitionRequest : topic.partitions()) {
-        PartitionData partition = emptyPartitionResponse(partitionRequest.partition());
-        topicResponse.partitions().add(partition);
-        PartitionId id =
-            topics.findPartition(topic.topic(), topic.topicId(), partitionRequest.partition());
-        if (id == null) {
-          partition.setErrorCode(TopicResolver.unknownPartitionError(topic.topic()).code());
-          hasError = true;
-        } else {
-          fetches.add(new PartitionFetch(id, partitionRequest, partition));
-        }
+  }
+
+  /** Builds the response, in which an incremental fetch leaves out the partitions without news. */
+  private FetchResponse responseOf(
+      List<PartitionFetch> fetches, FetchSessionCache.Admitted admitted, short version) {
+    var response = new FetchResponseData().setSessionId(admitted.sessionId());
+    for (PartitionFetch fetch : fetches) {
+      if (fetch.hasNews()) {
+        entryOfTopic(fetch.partition().key(), response).partitions().add(fetch.report(version));
       }
     }
-    new FetchOperation(broker, caller, request, fetches, memory, sendResponse).start(hasError);
+    if (version >= FIRST_VERSION_WITH_NODE_ENDPOINTS) {
+      addLeaderEndpoints(response);
+    }
+    admitted.session().finishRequest(fetches);
+    return FetchResponse.of(response);
+  }
+
+  /** Returns the response's last entry if it is for the partition's topic, or else a new entry. */
+  private static FetchableTopicResponse entryOfTopic(
+      SessionPartition.Key key, FetchResponseData response) {
+    List<FetchableTopicResponse> topics = response.responses();
+    if (topics.isEmpty()
+        || !topics.getLast().topic().equals(key.topic())
+        || !topics.getLast().topicId().equals(key.topicId())) {
+      topics.add(new FetchableTopicResponse().setTopic(key.topic()).setTopicId(key.topicId()));
+    }
+    return topics.getLast();
   }
 
   /**
@@ -95,12 +94,5 @@ public final class FetchRequests {
           .nodeEndpoints()
           .add(address.setHost(TopicResolver.hostOf(leader)).setPort(TopicResolver.portOf(leader)));
     }
-  }
-
-  private static PartitionData emptyPartitionResponse(int partition) {
-    return new PartitionData()
-        .setPartitionIndex(partition)
-        .setHighWatermark(-1)
-        .setRecords(MemoryRecords.EMPTY);
   }
 }

@@ -2,7 +2,6 @@ package io.tidemark.internal.kafka.partition;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.KafkaClientIdentity;
 import io.tidemark.internal.kafka.common.RequestExchange;
@@ -22,7 +21,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
@@ -251,12 +249,9 @@ public final class ProduceRequests {
           if (backoffMs > 0
               && result.error() == ErrorCode.REQUEST_TIMED_OUT
               && write.transaction() == null) {
-            // A wait for no partitions serves as a timer.
-            broker.awaitRecords(
-                Map.of(),
-                IsolationLevel.READ_UNCOMMITTED,
+            broker.schedule(
                 Duration.ofMillis(backoffMs),
-                ignored ->
+                () ->
                     sendToLeader(
                         caller, Math.min(2 * backoffMs, MAX_BACKOFF_MS), write, onResponse));
           } else {

@@ -13,8 +13,6 @@ import java.lang.reflect.Proxy;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
-import java.util.Optional;
-import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
 import org.apache.kafka.common.requests.AbstractRequest;
@@ -28,7 +26,7 @@ class MetadataCatchUpTest {
       new DeleteTopicsRequest.Builder(new DeleteTopicsRequestData()).build();
 
   private final Deque<ObjLongConsumer<ControllerResponse>> controllerRequests = new ArrayDeque<>();
-  private final Deque<Consumer<Optional<?>>> timers = new ArrayDeque<>();
+  private final Deque<Runnable> timers = new ArrayDeque<>();
   private final BrokerApi broker =
       (BrokerApi)
           Proxy.newProxyInstance(
@@ -44,7 +42,7 @@ class MetadataCatchUpTest {
     switch (method) {
       case "sendToControllerWithOffset" ->
           controllerRequests.add((ObjLongConsumer<ControllerResponse>) arguments[2]);
-      case "awaitRecords" -> timers.add((Consumer<Optional<?>>) arguments[3]);
+      case "schedule" -> timers.add((Runnable) arguments[1]);
       default -> {
         return image;
       }
@@ -62,7 +60,7 @@ class MetadataCatchUpTest {
 
   private void fireTimers() {
     for (int i = timers.size(); i > 0; i--) {
-      timers.remove().accept(Optional.empty());
+      timers.remove().run();
     }
   }
 

@@ -5,12 +5,12 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
-import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.kafka.common.KafkaClientIdentity;
 import io.tidemark.internal.kafka.common.NewTopicDefaults;
 import io.tidemark.internal.kafka.group.GroupOffsetRequests;
+import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -27,6 +27,7 @@ import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.protocol.replica.FetchResponse.CurrentLeader;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.replication.ReadableRange;
 import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.wire.BrokerMessage.TopicDescribed;
@@ -132,12 +133,18 @@ class ResponseVersionsTest {
     }
 
     @Override
-    public void awaitRecords(
-        Map<PartitionId, Long> beyond,
-        IsolationLevel isolation,
-        Duration limit,
-        Consumer<Optional<PartitionId>> ready) {
-      ready.accept(Optional.empty());
+    public ReadableRange readableRange(PartitionId partition) {
+      return null;
+    }
+
+    @Override
+    public Runnable awaitChange(PartitionId partition, ReadableRange seen, Runnable onChange) {
+      throw new UnsupportedOperationException();
+    }
+
+    @Override
+    public Runnable schedule(Duration delay, Runnable task) {
+      throw new UnsupportedOperationException();
     }
 
     @Override
@@ -251,10 +258,8 @@ class ResponseVersionsTest {
                 .setTopicId(version < 13 ? Uuid.ZERO_UUID : TOPIC_ID)
                 .setPartitions(List.of(new FetchPartition().setPartitionMaxBytes(1 << 20))));
 
-    new FetchRequests(
-            broker,
-            new ClientMemoryLimiter(
-                MemoryBudget.unlimited().open(MemoryCategory.REQUESTS, "port"), 0))
+    MemoryAccount memory = MemoryBudget.unlimited().open(MemoryCategory.REQUESTS, "port");
+    new FetchRequests(broker, new ClientMemoryLimiter(memory, 0), memory)
         .handleFetch(new FetchRequest(data, version), CALLER, response::set);
 
     assertCanBeWritten(ApiKeys.FETCH, version);
