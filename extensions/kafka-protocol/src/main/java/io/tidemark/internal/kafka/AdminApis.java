@@ -10,6 +10,7 @@ import io.tidemark.internal.kafka.admin.PartitionAdminRequests;
 import io.tidemark.internal.kafka.admin.QuotaRequests;
 import io.tidemark.internal.kafka.admin.ScramCredentialRequests;
 import io.tidemark.internal.kafka.admin.TopicRequests;
+import io.tidemark.internal.kafka.common.ConcurrentSteps;
 import io.tidemark.internal.kafka.common.KafkaSettings;
 import io.tidemark.internal.kafka.group.DescribeGroupsRequests;
 import io.tidemark.internal.kafka.group.GroupAdminRequests;
@@ -24,8 +25,9 @@ final class AdminApis {
 
   static void registerTopicApis(
       ApiHandlers handlers, int brokerId, BrokerApi broker, KafkaSettings settings) {
-    ConfigRequests configs = new ConfigRequests(brokerId, broker, settings);
-    TopicRequests topics = new TopicRequests(broker, settings.newTopics());
+    ConcurrentSteps changes = new ConcurrentSteps();
+    ConfigRequests configs = new ConfigRequests(brokerId, broker, settings, changes);
+    TopicRequests topics = new TopicRequests(broker, settings.newTopics(), changes);
     handlers.registerAsync(ApiKeys.CREATE_TOPICS, topics::handleCreateTopics);
     handlers.registerAsync(ApiKeys.DELETE_TOPICS, topics::handleDeleteTopics);
     handlers.registerAsync(ApiKeys.CREATE_PARTITIONS, topics::handleCreatePartitions);

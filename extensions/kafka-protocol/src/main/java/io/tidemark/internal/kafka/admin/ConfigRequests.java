@@ -2,9 +2,9 @@ package io.tidemark.internal.kafka.admin;
 
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.ConcurrentSteps;
 import io.tidemark.internal.kafka.common.ControllerGateway;
 import io.tidemark.internal.kafka.common.KafkaSettings;
-import io.tidemark.internal.kafka.common.SequentialRequests;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.TopicImage;
 import io.tidemark.internal.protocol.RequiredPermission;
@@ -58,8 +58,11 @@ public final class ConfigRequests {
   private final BrokerApi broker;
   private final KafkaSettings settings;
   private final ControllerGateway controller;
+  private final ConcurrentSteps changes;
 
-  public ConfigRequests(int brokerId, BrokerApi broker, KafkaSettings settings) {
+  public ConfigRequests(
+      int brokerId, BrokerApi broker, KafkaSettings settings, ConcurrentSteps changes) {
+    this.changes = changes;
     this.brokerId = brokerId;
     this.broker = broker;
     this.settings = settings;
@@ -123,22 +126,25 @@ public final class ConfigRequests {
   /** Handles IncrementalAlterConfigs, which changes only the settings that it names (KIP-339). */
   public CompletableFuture<AbstractResponse> handleIncrementalAlterConfigs(
       IncrementalAlterConfigsRequest request, Caller caller) {
-    var response = new IncrementalAlterConfigsResponseData();
-    SequentialRequests steps = new SequentialRequests();
-    for (AlterConfigsResource resource : request.data().resources()) {
-      steps.add(
-          () -> alterResourceConfigs(resource, request.data().validateOnly(), caller),
-          error ->
-              response
-                  .responses()
-                  .add(
-                      new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
-                          .setResourceType(resource.resourceType())
-                          .setResourceName(resource.resourceName())
-                          .setErrorCode(error.error().code())
-                          .setErrorMessage(error.message())));
-    }
-    return steps.runAll(() -> new IncrementalAlterConfigsResponse(response));
+    return changes
+        .run(
+            request.data().resources(),
+            resource ->
+                alterResourceConfigs(resource, request.data().validateOnly(), caller)
+                    .thenApply(error -> toIncrementalResult(resource, error)))
+        .thenApply(
+            results ->
+                new IncrementalAlterConfigsResponse(
+                    new IncrementalAlterConfigsResponseData().setResponses(results)));
+  }
+
+  private static IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse
+      toIncrementalResult(AlterConfigsResource resource, ApiError error) {
+    return new IncrementalAlterConfigsResponseData.AlterConfigsResourceResponse()
+        .setResourceType(resource.resourceType())
+        .setResourceName(resource.resourceName())
+        .setErrorCode(error.error().code())
+        .setErrorMessage(error.message());
   }
 
   private CompletableFuture<ApiError> alterResourceConfigs(
@@ -210,22 +216,24 @@ public final class ConfigRequests {
    */
   public CompletableFuture<AbstractResponse> handleAlterConfigs(
       AlterConfigsRequest request, Caller caller) {
-    var response = new AlterConfigsResponseData();
-    SequentialRequests steps = new SequentialRequests();
-    for (var resource : request.data().resources()) {
-      steps.add(
-          () -> replaceResourceConfigs(resource, request.validateOnly(), caller),
-          error ->
-              response
-                  .responses()
-                  .add(
-                      new AlterConfigsResponseData.AlterConfigsResourceResponse()
-                          .setResourceType(resource.resourceType())
-                          .setResourceName(resource.resourceName())
-                          .setErrorCode(error.error().code())
-                          .setErrorMessage(error.message())));
-    }
-    return steps.runAll(() -> new AlterConfigsResponse(response));
+    return changes
+        .run(
+            request.data().resources(),
+            resource ->
+                replaceResourceConfigs(resource, request.validateOnly(), caller)
+                    .thenApply(error -> toResult(resource, error)))
+        .thenApply(
+            results ->
+                new AlterConfigsResponse(new AlterConfigsResponseData().setResponses(results)));
+  }
+
+  private static AlterConfigsResponseData.AlterConfigsResourceResponse toResult(
+      AlterConfigsRequestData.AlterConfigsResource resource, ApiError error) {
+    return new AlterConfigsResponseData.AlterConfigsResourceResponse()
+        .setResourceType(resource.resourceType())
+        .setResourceName(resource.resourceName())
+        .setErrorCode(error.error().code())
+        .setErrorMessage(error.message());
   }
 
   private CompletableFuture<ApiError> replaceResourceConfigs(

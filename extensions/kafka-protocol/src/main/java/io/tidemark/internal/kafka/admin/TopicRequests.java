@@ -2,6 +2,7 @@ package io.tidemark.internal.kafka.admin;
 
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.broker.access.BrokerApi;
+import io.tidemark.internal.kafka.common.ConcurrentSteps;
 import io.tidemark.internal.kafka.common.ControllerGateway;
 import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.NewTopicDefaults;
@@ -54,8 +55,8 @@ import org.apache.kafka.common.requests.DeleteTopicsResponse;
 
 /**
  * Handles Kafka's CreateTopics, CreatePartitions, DeleteTopics and DeleteRecords requests. Topic
- * changes are forwarded to the active controller, one topic at a time, and DeleteRecords goes to
- * the partition's leader on this node.
+ * changes are forwarded to the active controller, one request for each topic, and DeleteRecords
+ * goes to the partition's leader on this node.
  */
 public final class TopicRequests {
   /**
@@ -66,8 +67,10 @@ public final class TopicRequests {
   private final BrokerApi broker;
   private final NewTopicDefaults defaults;
   private final ControllerGateway controller;
+  private final ConcurrentSteps changes;
 
-  public TopicRequests(BrokerApi broker, NewTopicDefaults defaults) {
+  public TopicRequests(BrokerApi broker, NewTopicDefaults defaults, ConcurrentSteps changes) {
+    this.changes = changes;
     this.broker = broker;
     this.defaults = defaults;
     this.controller = new ControllerGateway(broker);
@@ -75,17 +78,19 @@ public final class TopicRequests {
 
   public CompletableFuture<AbstractResponse> handleCreateTopics(
       CreateTopicsRequest request, Caller caller) {
-    var response = new CreateTopicsResponseData();
-    SequentialRequests steps = new SequentialRequests();
-    for (CreatableTopic topic : request.data().topics()) {
-      steps.add(
-          () -> createTopic(topic, request.data().validateOnly(), caller),
-          error ->
-              response
-                  .topics()
-                  .add(toCreationResult(topic, request.data().validateOnly(), error, caller)));
-    }
-    return steps.runAll(() -> new CreateTopicsResponse(response));
+    boolean validateOnly = request.data().validateOnly();
+    return changes
+        .run(
+            request.data().topics(),
+            topic ->
+                createTopic(topic, validateOnly, caller)
+                    .thenApply(error -> toCreationResult(topic, validateOnly, error, caller)))
+        .thenApply(
+            results -> {
+              var response = new CreateTopicsResponseData();
+              response.topics().addAll(results);
+              return new CreateTopicsResponse(response);
+            });
   }
 
   private CompletableFuture<ApiError> createTopic(
@@ -203,22 +208,24 @@ public final class TopicRequests {
 
   public CompletableFuture<AbstractResponse> handleDeleteTopics(
       DeleteTopicsRequest request, Caller caller) {
-    var response = new DeleteTopicsResponseData();
-    SequentialRequests steps = new SequentialRequests();
-    for (DeleteTopicState topic : request.topics()) {
-      steps.add(
-          () -> deleteTopic(topic, caller),
-          error ->
-              response
-                  .responses()
-                  .add(
-                      new DeletableTopicResult()
-                          .setName(topic.name())
-                          .setTopicId(topic.topicId())
-                          .setErrorCode(error.error().code())
-                          .setErrorMessage(error.message())));
-    }
-    return steps.runAll(() -> new DeleteTopicsResponse(response));
+    return changes
+        .run(
+            request.topics(),
+            topic -> deleteTopic(topic, caller).thenApply(error -> toDeletionResult(topic, error)))
+        .thenApply(
+            results -> {
+              var response = new DeleteTopicsResponseData();
+              response.responses().addAll(results);
+              return new DeleteTopicsResponse(response);
+            });
+  }
+
+  private static DeletableTopicResult toDeletionResult(DeleteTopicState topic, ApiError error) {
+    return new DeletableTopicResult()
+        .setName(topic.name())
+        .setTopicId(topic.topicId())
+        .setErrorCode(error.error().code())
+        .setErrorMessage(error.message());
   }
 
   private CompletableFuture<ApiError> deleteTopic(DeleteTopicState topicRequest, Caller caller) {
@@ -237,21 +244,24 @@ public final class TopicRequests {
 
   public CompletableFuture<AbstractResponse> handleCreatePartitions(
       CreatePartitionsRequest request, Caller caller) {
-    var response = new CreatePartitionsResponseData();
-    SequentialRequests steps = new SequentialRequests();
-    for (CreatePartitionsTopic topic : request.data().topics()) {
-      steps.add(
-          () -> createPartitions(topic, request.data().validateOnly(), caller),
-          error ->
-              response
-                  .results()
-                  .add(
-                      new CreatePartitionsTopicResult()
-                          .setName(topic.name())
-                          .setErrorCode(error.error().code())
-                          .setErrorMessage(error.message())));
-    }
-    return steps.runAll(() -> new CreatePartitionsResponse(response));
+    return changes
+        .run(
+            request.data().topics(),
+            topic ->
+                createPartitions(topic, request.data().validateOnly(), caller)
+                    .thenApply(error -> toGrowthResult(topic, error)))
+        .thenApply(
+            results ->
+                new CreatePartitionsResponse(
+                    new CreatePartitionsResponseData().setResults(results)));
+  }
+
+  private static CreatePartitionsTopicResult toGrowthResult(
+      CreatePartitionsTopic topic, ApiError error) {
+    return new CreatePartitionsTopicResult()
+        .setName(topic.name())
+        .setErrorCode(error.error().code())
+        .setErrorMessage(error.message());
   }
 
   private CompletableFuture<ApiError> createPartitions(

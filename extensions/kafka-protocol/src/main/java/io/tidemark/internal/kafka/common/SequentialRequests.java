@@ -9,9 +9,9 @@ import org.apache.kafka.common.requests.AbstractResponse;
 
 /**
  * Sends the internal requests into which a handler has split one Kafka request, one at a time, and
- * then builds the response. For example, CreateTopics needs one request to the controller per
- * topic. Each of these is called a step. If all steps were started at once, a large request could
- * fill the controller's or a coordinator's queue and crowd out the cluster's own traffic.
+ * then builds the response. For example, DeleteGroups needs one request to a coordinator per group.
+ * Each of these is called a step. If all steps were started at once, a large request could fill the
+ * controller's or a coordinator's queue and crowd out the cluster's own traffic.
  */
 public final class SequentialRequests {
   private final Queue<Supplier<CompletableFuture<?>>> steps = new ArrayDeque<>();
@@ -30,8 +30,13 @@ public final class SequentialRequests {
    * and the future fails.
    */
   public CompletableFuture<AbstractResponse> runAll(Supplier<AbstractResponse> buildResponse) {
+    return run().thenApply(done -> buildResponse.get());
+  }
+
+  /** Runs all steps like {@link #runAll}, but builds no response. */
+  CompletableFuture<Void> run() {
     advance();
-    return completion.thenApply(done -> buildResponse.get());
+    return completion;
   }
 
   /**

@@ -45,7 +45,9 @@ class AbandonedDeletionsTest {
     BrokerApi broker =
         respondingWith(new DeleteRecordsResponse(ErrorCode.NONE, 0, /* currentLeader= */ null));
 
-    assertThat(new TopicRequests(broker, /* defaults= */ null).handleDeleteRecords(request, client))
+    assertThat(
+            new TopicRequests(broker, /* defaults= */ null, new ConcurrentSteps())
+                .handleDeleteRecords(request, client))
         .isCompleted();
 
     assertThat(forwarded).hasSize(1);
