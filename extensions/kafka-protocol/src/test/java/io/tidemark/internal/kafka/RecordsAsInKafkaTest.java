@@ -363,4 +363,15 @@ class RecordsAsInKafkaTest {
 
     assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(Duration.ofMillis(190).toNanos());
   }
+
+  @Test
+  void a_fetch_waits_for_max_wait_if_its_only_partition_has_less_than_min_bytes() throws Exception {
+    String topic = topicWithBatchesPerPartition(1);
+    var request = new FetchRequestData().setMinBytes(120_000).setMaxWaitMs(200);
+
+    long start = System.nanoTime();
+    assertEquals(List.of(1), fetch(topic, 1, 150_000, request));
+
+    assertThat(System.nanoTime() - start).isGreaterThanOrEqualTo(Duration.ofMillis(190).toNanos());
+  }
 }
