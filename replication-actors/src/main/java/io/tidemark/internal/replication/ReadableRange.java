@@ -1,6 +1,7 @@
 package io.tidemark.internal.replication;
 
 import io.tidemark.common.IsolationLevel;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a replica offers to consumers at one moment. A fetch that has found no records would get the
@@ -19,7 +20,23 @@ public record ReadableRange(
 
   /** Returns whether a consumer with this isolation level may read the record at the offset. */
   public boolean contains(long offset, IsolationLevel isolation) {
-    long endOffset = isolation == IsolationLevel.READ_COMMITTED ? lastStableOffset : highWatermark;
-    return offset >= startOffset && offset < endOffset;
+    return offset >= startOffset && offset < endOffset(isolation);
+  }
+
+  /**
+   * Returns whether a consumer with this isolation level can read the same of both ranges. With
+   * READ_COMMITTED, that ignores the high watermark, which records of open transactions move.
+   */
+  public boolean offersSameAs(@Nullable ReadableRange other, IsolationLevel isolation) {
+    return other != null
+        && leaderEpoch == other.leaderEpoch
+        && isLeader == other.isLeader
+        && startOffset == other.startOffset
+        && lastStableOffset == other.lastStableOffset
+        && endOffset(isolation) == other.endOffset(isolation);
+  }
+
+  private long endOffset(IsolationLevel isolation) {
+    return isolation == IsolationLevel.READ_COMMITTED ? lastStableOffset : highWatermark;
   }
 }

@@ -12,6 +12,7 @@ import akka.actor.typed.ActorRef;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.actor.LocalBroker;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -171,7 +172,8 @@ class LocalBrokerTest {
 
   private CompletableFuture<Boolean> awaitChange(PartitionId partition, ReadableRange seen) {
     CompletableFuture<Boolean> changed = new CompletableFuture<>();
-    broker.awaitChange(partition, seen, () -> changed.complete(true));
+    broker.awaitChange(
+        partition, seen, IsolationLevel.READ_UNCOMMITTED, () -> changed.complete(true));
     return changed;
   }
 
@@ -235,7 +237,10 @@ class LocalBrokerTest {
     ReadableRange seen = settledRange();
     AtomicInteger cancelledCalls = new AtomicInteger();
     CompletableFuture<Boolean> changed = awaitChange(PARTITION, seen);
-    broker.awaitChange(PARTITION, seen, cancelledCalls::incrementAndGet).run();
+    broker
+        .awaitChange(
+            PARTITION, seen, IsolationLevel.READ_UNCOMMITTED, cancelledCalls::incrementAndGet)
+        .run();
     responseTo(fetch(0));
     assertFalse(changed.isDone());
 

@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker.access;
 
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
@@ -75,10 +76,12 @@ public interface BrokerApi {
    * Use it for fetches from many partitions: take the {@link #readableRange}, fetch without a wait,
    * and then wait here if there were no records.
    *
-   * @param onChange runs once, as soon as the replica's range is not {@code seen}
+   * @param isolation with READ_COMMITTED, records of open transactions do not end the wait
+   * @param onChange runs once, as soon as the replica's range differs from {@code seen}
    * @return the action that cancels the wait. A wait has no timeout, and holds memory until it ends
    */
-  Runnable awaitChange(PartitionId partition, ReadableRange seen, Runnable onChange);
+  Runnable awaitChange(
+      PartitionId partition, ReadableRange seen, IsolationLevel isolation, Runnable onChange);
 
   /** Runs the task after the delay, and returns the action that cancels it. */
   Runnable schedule(Duration delay, Runnable task);

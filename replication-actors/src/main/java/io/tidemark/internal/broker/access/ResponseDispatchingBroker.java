@@ -1,5 +1,6 @@
 package io.tidemark.internal.broker.access;
 
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.RequiredPermission;
@@ -73,8 +74,9 @@ public record ResponseDispatchingBroker(Consumer<Runnable> listenerThread, Broke
   }
 
   @Override
-  public Runnable awaitChange(PartitionId partition, ReadableRange seen, Runnable onChange) {
-    return broker.awaitChange(partition, seen, onChange);
+  public Runnable awaitChange(
+      PartitionId partition, ReadableRange seen, IsolationLevel isolation, Runnable onChange) {
+    return broker.awaitChange(partition, seen, isolation, onChange);
   }
 
   @Override

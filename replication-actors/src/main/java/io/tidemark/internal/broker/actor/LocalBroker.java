@@ -7,6 +7,7 @@ import akka.actor.typed.DispatcherSelector;
 import akka.actor.typed.javadsl.AskPattern;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.dispatch.ForeignStages;
@@ -126,9 +127,10 @@ public final class LocalBroker implements BrokerApi {
   }
 
   @Override
-  public Runnable awaitChange(PartitionId partition, ReadableRange seen, Runnable onChange) {
+  public Runnable awaitChange(
+      PartitionId partition, ReadableRange seen, IsolationLevel isolation, Runnable onChange) {
     Consumer<PartitionId> callback = catchingExceptions(_ -> onChange.run());
-    return replicas.awaitChange(partition, seen, () -> callback.accept(partition));
+    return replicas.awaitChange(partition, seen, isolation, () -> callback.accept(partition));
   }
 
   @Override

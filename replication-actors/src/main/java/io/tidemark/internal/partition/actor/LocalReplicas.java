@@ -2,6 +2,7 @@ package io.tidemark.internal.partition.actor;
 
 import akka.actor.typed.ActorRef;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.partition.leader.ProduceValidation;
 import io.tidemark.internal.partition.model.ReplicaInput;
@@ -212,17 +213,19 @@ public final class LocalReplicas {
   }
 
   /**
-   * Runs the callback once, as soon as the replica's {@link #readableRange} is not the given one.
+   * Runs the callback once, as soon as the replica's {@link #readableRange} has changed for a
+   * consumer with this isolation level.
    *
    * @return the action that cancels the wait
    */
-  public Runnable awaitChange(PartitionId partition, ReadableRange seen, Runnable onChange) {
+  public Runnable awaitChange(
+      PartitionId partition, ReadableRange seen, IsolationLevel isolation, Runnable onChange) {
     RunningReplica replica = running.get(partition);
     if (replica == null) {
       onChange.run();
       return () -> {};
     }
-    return replica.offsets().readableRange().awaitChange(seen, onChange);
+    return replica.offsets().readableRange().awaitChange(seen, isolation, onChange);
   }
 
   /** Returns the actor of the partition's replica, or null if none runs here. */

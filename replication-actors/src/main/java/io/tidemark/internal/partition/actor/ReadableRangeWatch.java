@@ -1,5 +1,6 @@
 package io.tidemark.internal.partition.actor;
 
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.replication.ReadableRange;
 import java.util.Objects;
 import java.util.Set;
@@ -18,10 +19,12 @@ final class ReadableRangeWatch {
   /** One wait. Equal waits are different callers, so this is not a record. */
   private static final class Waiter {
     private final ReadableRange seen;
+    private final IsolationLevel isolation;
     private final Runnable onChange;
 
-    Waiter(ReadableRange seen, Runnable onChange) {
+    Waiter(ReadableRange seen, IsolationLevel isolation, Runnable onChange) {
       this.seen = seen;
+      this.isolation = isolation;
       this.onChange = onChange;
     }
   }
@@ -49,15 +52,15 @@ final class ReadableRangeWatch {
    *
    * @return the action that cancels the wait
    */
-  Runnable awaitChange(ReadableRange seen, Runnable onChange) {
-    Waiter waiter = new Waiter(seen, onChange);
+  Runnable awaitChange(ReadableRange seen, IsolationLevel isolation, Runnable onChange) {
+    Waiter waiter = new Waiter(seen, isolation, onChange);
     waiters.add(waiter);
     notifyIfChanged(waiter);
     return () -> waiters.remove(waiter);
   }
 
   private void notifyIfChanged(Waiter waiter) {
-    if (!waiter.seen.equals(current) && waiters.remove(waiter)) {
+    if (!waiter.seen.offersSameAs(current, waiter.isolation) && waiters.remove(waiter)) {
       waiter.onChange.run();
     }
   }

@@ -326,7 +326,7 @@ final class FetchOperation {
         session.awaitChange(
             fetch.partition(),
             /* isAtFollower= */ !range.isLeader(),
-            onChange -> broker.awaitChange(read.id(), range, onChange));
+            onChange -> broker.awaitChange(read.id(), range, isolation, onChange));
       }
     }
   }

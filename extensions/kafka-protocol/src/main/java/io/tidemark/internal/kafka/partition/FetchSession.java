@@ -1,7 +1,6 @@
 package io.tidemark.internal.kafka.partition;
 
 import io.tidemark.common.IsolationLevel;
-import io.tidemark.internal.kafka.partition.SessionPartition.Key;
 import io.tidemark.internal.kafka.partition.SessionPartition.Position;
 import io.tidemark.internal.metadata.AclsImage;
 import java.util.HashMap;
@@ -36,7 +35,7 @@ final class FetchSession {
 
   private record Wait(Runnable cancel, boolean isAtFollower) {}
 
-  private final Map<Key, SessionPartition> partitions = new LinkedHashMap<>();
+  private final Map<SessionPartition.Key, SessionPartition> partitions = new LinkedHashMap<>();
   private final Map<SessionPartition, Wait> waits = new HashMap<>();
 
   /** The partitions to read, in the order in which they get room in a response. */
@@ -59,7 +58,8 @@ final class FetchSession {
   synchronized void update(FetchRequestData request) {
     for (var topic : request.topics()) {
       for (var requested : topic.partitions()) {
-        Key key = new Key(topic.topic(), topic.topicId(), requested.partition());
+        SessionPartition.Key key =
+            new SessionPartition.Key(topic.topic(), topic.topicId(), requested.partition());
         SessionPartition partition = partitions.get(key);
         if (partition == null) {
           partition = new SessionPartition(key, Position.of(requested));
@@ -72,11 +72,13 @@ final class FetchSession {
       }
     }
     for (var topic : request.forgottenTopicsData()) {
-      topic.partitions().forEach(it -> remove(new Key(topic.topic(), topic.topicId(), it)));
+      topic
+          .partitions()
+          .forEach(it -> remove(new SessionPartition.Key(topic.topic(), topic.topicId(), it)));
     }
   }
 
-  private void remove(Key key) {
+  private void remove(SessionPartition.Key key) {
     SessionPartition partition = partitions.remove(key);
     if (partition != null) {
       cancelWait(partition);

@@ -93,7 +93,7 @@ final class InMemoryReplicas {
                   case "allows" -> allowsReads;
                   case "readableRange" -> ranges.get(((PartitionId) arguments[0]).partition());
                   case "awaitChange" ->
-                      awaitChange((PartitionId) arguments[0], (Runnable) arguments[2]);
+                      awaitChange((PartitionId) arguments[0], (Runnable) arguments[3]);
                   case "schedule" -> schedule((Runnable) arguments[1]);
                   case "sendToReplica" -> {
                     ((Consumer<Object>) arguments[2]).accept(read((FetchRequest) arguments[1]));

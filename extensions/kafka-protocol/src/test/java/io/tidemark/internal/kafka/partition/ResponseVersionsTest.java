@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.kafka.common.KafkaClientIdentity;
@@ -138,7 +139,8 @@ class ResponseVersionsTest {
     }
 
     @Override
-    public Runnable awaitChange(PartitionId partition, ReadableRange seen, Runnable onChange) {
+    public Runnable awaitChange(
+        PartitionId partition, ReadableRange seen, IsolationLevel isolation, Runnable onChange) {
       throw new UnsupportedOperationException();
     }
 
