@@ -1,6 +1,7 @@
 package io.tidemark.bench;
 
 import io.tidemark.bench.budget.BudgetCommand;
+import io.tidemark.bench.features.FeaturesCommand;
 import io.tidemark.bench.limits.LimitsCommand;
 import io.tidemark.bench.machines.MachinesBenchCommand;
 import io.tidemark.bench.overload.OverloadCommand;
@@ -58,6 +59,7 @@ import picocli.CommandLine.Command;
       IdleClusterCommand.class,
       StartCommand.class,
       RemotingCommand.class,
+      FeaturesCommand.class,
       BudgetCommand.class,
       PartitionScaleCommand.class
     })

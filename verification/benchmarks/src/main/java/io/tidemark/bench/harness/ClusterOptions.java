@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -113,7 +114,7 @@ public final class ClusterOptions {
   }
 
   /** Returns the chosen names, or all known ones if the option was not given. */
-  public List<String> choose(String option, List<String> chosen, List<String> known) {
+  public List<String> choose(String option, @Nullable List<String> chosen, List<String> known) {
     List<String> names = chosen == null ? known : chosen;
     for (String name : names) {
       require(
@@ -154,7 +155,7 @@ public final class ClusterOptions {
     return spec.name();
   }
 
-  String flush() {
+  public String flush() {
     return flush;
   }
 

@@ -85,6 +85,21 @@ class BenchTest {
   }
 
   @Test
+  @Tag("demo-and-benchmarks")
+  void the_features_benchmark_gets_the_expected_results_and_compares_each_row_with_its_peer()
+      throws Exception {
+    // The workload "features" of the budget runs the other rows that need no Kafka broker.
+    String rows = "actorResume,shardedResume,secondMember,firstRecord,liveQuery";
+    CommandLineProcess bench = start("features --scale 0.01 --patience 0.01 --rows " + rows);
+
+    assertEquals(0, bench.awaitExit(), () -> bench.output() + bench.error());
+    assertThat(bench.output())
+        .containsPattern("actorResume .* of 2,000 records .* one record behind .* (yes|nearly|NO)");
+    assertThat(bench.json().get("liveQuery").doubleValue()).as(bench::output).isPositive();
+    bench.assertNothingLeft();
+  }
+
+  @Test
   @Tag("chaos-commands")
   void the_chaos_command_reports_each_injected_violation_and_writes_a_chart() throws Exception {
     Path output = dir.resolve("chaos");

@@ -45,6 +45,8 @@ class UsageTest {
         "bench latency --runs 0 | --runs 0; allowed: 1 to 100",
         "bench failover --kill follower | --kill follower; allowed: leader, controller, both",
         "bench budget --works all | --works all; allowed: lone, batches",
+        "bench features --rows all | --rows all; allowed: actorResume, shardedResume",
+        "bench features --scale 0 | --scale 0.0; allowed: 0.001 to 10",
         "bench machines --calls all | --calls all; allowed: commands, queries, puts, gets",
         "bench entities --fault fire | --fault fire; allowed: kill, cut, suspend",
         "bench catchup --gib 0 | --gib 0.0; allowed: 0.01 to 1000",
