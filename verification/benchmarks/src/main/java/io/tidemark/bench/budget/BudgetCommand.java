@@ -1,12 +1,15 @@
 package io.tidemark.bench.budget;
 
 import io.tidemark.bench.budget.CostMeter.Reading;
+import io.tidemark.bench.features.CountingStreamMailbox;
+import io.tidemark.bench.features.MeasuringProcess;
 import io.tidemark.bench.harness.BenchCluster;
 import io.tidemark.bench.harness.BenchmarkRunner;
 import io.tidemark.bench.harness.ClusterOptions;
 import io.tidemark.bench.harness.MeasurementWindow;
 import io.tidemark.bench.harness.RunResults;
 import io.tidemark.bench.limits.StoredDataExtension;
+import io.tidemark.internal.cli.console.ProgressBar;
 import io.tidemark.testkit.internal.faults.FaultInjectionAgent;
 import io.tidemark.testkit.internal.processes.NodeProcesses;
 import java.io.IOException;
@@ -37,11 +40,13 @@ import picocli.CommandLine.Option;
           + " count exceeds its limit in verification/benchmarks/src/main/resources/budget.txt.",
       "The workload 'size' counts a recovery, a restart and an idle day at two sizes, four times apart."
           + " It fails if one of these costs grows with the number of stored events.",
+      "The workload 'features' counts the operations of 'bench features'.",
       "It needs Linux. The limits hold for the default options."
     })
 public final class BudgetCommand implements Callable<Integer> {
   private static final String IDLE = "idle";
   private static final String SIZE = "size";
+  private static final String FEATURES = "features";
   private static final int IDLE_PARTITIONS = 30;
   private static final int IDLE_SECONDS = 60;
   private static final int BACKGROUND_SECONDS = 2;
@@ -67,13 +72,32 @@ public final class BudgetCommand implements Callable<Integer> {
     List<String> known = new ArrayList<>(workloads.stream().map(BudgetWorkload::name).toList());
     known.add(IDLE);
     known.add(SIZE);
+    known.add(FEATURES);
     names = cluster.choose("--works", names, known);
     cluster.require(Files.exists(Path.of("/proc/self/io")), "it needs Linux's /proc/self/io");
     budget = CostBudget.load();
     Map<String, Object> parameters = new LinkedHashMap<>();
     parameters.put("works", String.join(",", names));
     cluster.addTo(parameters);
-    return BenchmarkRunner.execute(cluster, parameters, new CountedNodes(), this::measure);
+    return BenchmarkRunner.executeWithoutCluster(cluster, parameters, this::measureAll);
+  }
+
+  /** The workload {@code features} has nodes of its own, and all others share a cluster. */
+  private RunResults measureAll() throws Exception {
+    ProgressBar progress = ProgressBar.onStandardError();
+    RunResults figures =
+        names.stream().allMatch(FEATURES::equals)
+            ? new RunResults()
+            : BenchCluster.run(cluster, new CountedNodes(), progress, this::measure);
+    if (names.contains(FEATURES)) {
+      try (var process = new MeasuringProcess(cluster, null, BudgetCommand::featureOptions)) {
+        for (FeatureCount count : FeatureCount.ALL) {
+          progress.printMessage("counting " + count.work() + " " + count.metric());
+          add(budget, figures, count.work(), count.metric(), count.measure(process));
+        }
+      }
+    }
+    return figures;
   }
 
   private final class CountedNodes implements BenchCluster.NodeOptions {
@@ -87,17 +111,27 @@ public final class BudgetCommand implements Callable<Integer> {
 
     @Override
     public List<String> of(NodeProcesses nodes, int id) {
-      return jvmOptions(nodes, id);
+      return nodeOptions(nodes, id);
     }
+  }
+
+  private static List<String> featureOptions(Path directory) {
+    List<String> options = new ArrayList<>(jvmOptions(directory));
+    options.add(CountingStreamMailbox.JVM_OPTION);
+    return options;
+  }
+
+  private static List<String> nodeOptions(NodeProcesses nodes, int id) {
+    return jvmOptions(nodes.directoryOf(id));
   }
 
   /**
    * Makes the counts reproducible. The optimizing JIT compiler would remove allocations at
    * unpredictable times, and the number of cores determines the size of thread pools.
    */
-  private static List<String> jvmOptions(NodeProcesses nodes, int id) {
+  private static List<String> jvmOptions(Path directory) {
     return List.of(
-        FaultInjectionAgent.jvmOption(nodes.directoryOf(id)),
+        FaultInjectionAgent.jvmOption(directory),
         "-XX:TieredStopAtLevel=1",
         "-XX:ActiveProcessorCount=2");
   }
@@ -114,7 +148,7 @@ public final class BudgetCommand implements Callable<Integer> {
       bench.createTopic(IDLE, IDLE_PARTITIONS);
       // This takes so long that the first cluster settles meanwhile.
       bench.runBesideWithFastFailover(
-          cluster, BudgetCommand::jvmOptions, it -> measureWithFastFailover(it, figures));
+          cluster, BudgetCommand::nodeOptions, it -> measureWithFastFailover(it, figures));
       bench.progress().printMessage("idle for " + IDLE_SECONDS + " s");
       Reading idle = meter.measure(() -> rest(bench, IDLE_SECONDS));
       for (CostMetric count : CostMetric.USUAL) {

@@ -4,7 +4,8 @@ import java.util.List;
 
 /**
  * Lists the workloads that the performance regression check {@code bench budget} runs. {@link
- * BudgetCommand} itself adds the measurements of an idle cluster and of growing data.
+ * BudgetCommand} itself adds the measurements of an idle cluster, of growing data, and of each
+ * {@link FeatureCount}.
  */
 public final class BudgetWorkloads {
   private BudgetWorkloads() {}

@@ -32,6 +32,13 @@ class CostBudgetTest {
   }
 
   @Test
+  void each_count_of_a_feature_has_a_budget_that_its_baseline_meets() {
+    for (FeatureCount count : FeatureCount.ALL) {
+      assertEquals(Optional.empty(), checkWithExtra(count.work(), count.metric(), 0));
+    }
+  }
+
+  @Test
   void an_extra_allocation_per_record_exceeds_the_budget() {
     for (String work : new String[] {"batches", "backlog"}) {
       assertTrue(
