@@ -344,9 +344,21 @@ public final class RequestGate {
             }
             recordAndRespond.accept(response);
           });
+    } else if (mayWaitForRecords(caller, request)) {
+      // Otherwise a client would get the records that are written after its ACL was deleted.
+      handler.accept(
+          response ->
+              recordAndRespond.accept(
+                  allows(caller, permission) ? response : deny(caller, permission, request)));
     } else {
       handler.accept(recordAndRespond);
     }
+  }
+
+  private static boolean mayWaitForRecords(Caller caller, Request<?> request) {
+    return caller.kind() == Caller.Kind.CLIENT
+        && request instanceof FetchRequest fetch
+        && fetch.maxWaitMs() > 0;
   }
 
   /**

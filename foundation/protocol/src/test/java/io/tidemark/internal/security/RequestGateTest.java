@@ -39,6 +39,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
@@ -66,7 +68,7 @@ class RequestGateTest {
 
   @Test
   void a_request_is_authorized_once_and_counted_when_it_is_answered() {
-    List<java.util.function.Consumer<FetchResponse>> open = new ArrayList<>();
+    List<Consumer<FetchResponse>> open = new ArrayList<>();
     gate.handleRequest(CLIENT, fetch(), responses::add, open::add);
 
     assertEquals(List.of(RequiredPermission.topic(Operation.READ, "orders")), checkedPermissions);
@@ -90,6 +92,32 @@ class RequestGateTest {
     assertEquals(2, count.responseCount());
     assertEquals(1, count.errors());
     assertThat(count.times().sumNanos()).isGreaterThan(0);
+  }
+
+  @Test
+  void a_waiting_fetch_is_rejected_if_its_client_has_lost_the_permission_meanwhile() {
+    AtomicBoolean isAllowed = new AtomicBoolean(true);
+    RequestGate changing = new RequestGate((_, _) -> isAllowed.get(), _ -> "orders");
+    FetchRequest parked =
+        FetchRequest.forConsumer(
+            ORDERS, /* leaderEpoch= */ 1, /* offset= */ 0, /* maxWaitMs= */ 10_000, 100);
+    FetchResponse fetched =
+        FetchResponse.of(
+            /* highWatermark= */ 1,
+            /* logStartOffset= */ 0,
+            /* leaderId= */ 1,
+            /* leaderEpoch= */ 1);
+    List<Consumer<FetchResponse>> waiting = new ArrayList<>();
+    changing.handleRequest(CLIENT, parked, responses::add, waiting::add);
+    changing.handleRequest(CLIENT, parked, responses::add, waiting::add);
+
+    waiting.getFirst().accept(fetched);
+    isAllowed.set(false);
+    waiting.getLast().accept(fetched);
+
+    assertThat(responses)
+        .map(Response::error)
+        .containsExactly(ErrorCode.NONE, ErrorCode.TOPIC_AUTHORIZATION_FAILED);
   }
 
   @Test
