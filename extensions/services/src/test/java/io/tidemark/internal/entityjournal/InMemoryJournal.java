@@ -2,6 +2,7 @@ package io.tidemark.internal.entityjournal;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.common.Compression;
 import io.tidemark.common.Header;
@@ -37,6 +38,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
@@ -51,6 +53,7 @@ final class InMemoryJournal implements JournalPartitions {
 
   private final List<ByteBuffer> log = new ArrayList<>();
   private JournalState state = newState();
+  private long rejectsCommandsFrom = Long.MAX_VALUE;
 
   private JournalState newState() {
     var created = new JournalState(runtime(ReplicatedStateContext.class), new UUID(1, log.size()));
@@ -161,6 +164,13 @@ final class InMemoryJournal implements JournalPartitions {
     result(events.append(id, highest, List.of(events.encodeWrite(id, written))));
   }
 
+  /** Stores the first part of a write that consists of several records, and none of the others. */
+  void abandonLargeWrite(String id) {
+    rejectsCommandsFrom = end() + 1;
+    assertThrows(CompletionException.class, () -> write(id, 1, 0, 600 << 10));
+    rejectsCommandsFrom = Long.MAX_VALUE;
+  }
+
   void writeOneByOne(String id, int count) {
     for (int i = 0; i < count; i++) {
       write(id, 1, 0, 200);
@@ -200,6 +210,9 @@ final class InMemoryJournal implements JournalPartitions {
 
   @Override
   public CompletionStage<Result> runCommand(int partition, JournalCommand command) {
+    if (end() >= rejectsCommandsFrom) {
+      return CompletableFuture.failedFuture(new IOException("the writer's node has crashed"));
+    }
     return completedFuture(Result.decode(state.handleCommand(command.encode())));
   }
 

@@ -108,6 +108,18 @@ class ScanReadsTest {
   }
 
   @Test
+  void a_resumed_query_gets_its_first_record_of_an_entity_after_an_abandoned_large_write() {
+    journal.writeOneByOne("A|1", 3);
+    long queryStart = journal.end();
+    journal.writeOneByOne("B|1", 1_000);
+    journal.abandonLargeWrite("A|1");
+    journal.writeOneByOne("A|1", 9);
+    journal.saveSnapshot("A|1", 12, 10);
+
+    assertThat(sequenceNrs(scan(withHints(queryStart, journal.end())))).endsWith(4L, 12L);
+  }
+
+  @Test
   void no_event_is_omitted_for_a_snapshot_that_was_saved_after_the_query_started() {
     journal.writeOneByOne("A|1", 5);
     long queryEnd = journal.end();

@@ -61,7 +61,8 @@ final class OptionalIndexes {
           write.events().forEach(it -> timestamps.add(offset, it.timestamp()));
       case JournalRecord.State state -> timestamps.add(offset, state.timestamp());
       // The timestamps of a large value are spread over its parts.
-      case JournalRecord.LargeValueCommit _ -> timestamps.add(offset, TimestampIndex.UNKNOWN);
+      case JournalRecord.LargeValuePart _, JournalRecord.LargeValueCommit _ ->
+          timestamps.add(offset, TimestampIndex.UNKNOWN);
       case null -> {
         // A query must fail at a malformed record, instead of skipping it.
         if (record.value().hasRemaining()) {
@@ -69,10 +70,14 @@ final class OptionalIndexes {
         }
       }
       case JournalRecord.EventsDeleted _,
-          JournalRecord.LargeValuePart _,
           JournalRecord.SnapshotPart _,
           JournalRecord.SnapshotRange _ -> {}
     }
+  }
+
+  /** Returns false if the record at the offset is certainly no part of a large value. */
+  boolean mayBeLargeValuePart(long offset) {
+    return timestamps.maxTimestampAround(offset) == TimestampIndex.UNKNOWN;
   }
 
   long bytes() {

@@ -269,7 +269,7 @@ final class ScanExecutor {
         hintRange == null
             ? null
             : new SnapshotHints(
-                heads, optionalIndexes.snapshots, hintRange, fetched.cleaned().highWatermark());
+                heads, optionalIndexes, hintRange, fetched.cleaned().highWatermark());
     ScanPage page = buildPage(scan, startOffset, endOffset, fetched, hints);
     if (page == null) {
       respond.accept(null);

@@ -36,15 +36,14 @@ final class SnapshotHints {
   final Map<Long, Long> wantedSnapshots = new HashMap<>();
 
   private final StreamIndex heads;
-  private final LatestSnapshots latestSnapshots;
+  private final OptionalIndexes indexes;
   private final QueryRange range;
   private final long compactedTo;
   private final Set<StreamId> streamsInPage = new HashSet<>();
 
-  SnapshotHints(
-      StreamIndex heads, LatestSnapshots latestSnapshots, QueryRange range, long compactedTo) {
+  SnapshotHints(StreamIndex heads, OptionalIndexes indexes, QueryRange range, long compactedTo) {
     this.heads = heads;
-    this.latestSnapshots = latestSnapshots;
+    this.indexes = indexes;
     this.range = range;
     this.compactedTo = compactedTo;
   }
@@ -64,7 +63,7 @@ final class SnapshotHints {
     if (snapshots.offset() < 0) {
       return isKnownToQuery ? entry : entry.with(SnapshotHint.NO_SNAPSHOT);
     }
-    if (!latestSnapshots.isHighestLoadable(snapshotsKey, snapshots)) {
+    if (!indexes.snapshots.isHighestLoadable(snapshotsKey, snapshots)) {
       return entry;
     }
     StreamHead events =
@@ -82,7 +81,12 @@ final class SnapshotHints {
   private boolean followsRecordOfQuery(ScannedRecord entry) {
     long previousOffset = entry.link().previousOffset();
     boolean isRepeatedInPage = !streamsInPage.add(entry.id());
-    return previousOffset >= range.start() && (previousOffset >= compactedTo || isRepeatedInPage);
+    if (previousOffset < range.start()) {
+      return false;
+    }
+    // No query gets a compacted record, or the parts of an abandoned large write.
+    return isRepeatedInPage
+        || (previousOffset >= compactedTo && !indexes.mayBeLargeValuePart(previousOffset));
   }
 
   private @Nullable ScannedRecord prepareEvents(
@@ -108,7 +112,7 @@ final class SnapshotHints {
           : withHint(needed, snapshots, events, isInRecord, mayBeFirstToReach);
     }
     boolean isReachedInRange = events.sequenceNr() >= snapshotNr && events.offset() < range.end();
-    // Event 1 can follow the parts of an abandoned large write, which no query gets.
+    // Event 1 starts the entity anew, whatever the query has seen of it before a purge.
     if (!isKnownToQuery || firstNr == 1) {
       boolean emitsAtOnce = !isReachedInRange && isFirstOfStream(entry);
       return withHint(needed, snapshots, events, /* isInRecord= */ false, emitsAtOnce);

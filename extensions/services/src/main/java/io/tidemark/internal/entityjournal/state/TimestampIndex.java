@@ -80,6 +80,12 @@ final class TimestampIndex {
     return Range.NONE;
   }
 
+  /** Returns the highest timestamp of the offset's block, or −1 before the first block. */
+  long maxTimestampAround(long offset) {
+    int firstLaterBlock = BinarySearch.firstIndex(blocks, it -> it.start() > offset);
+    return firstLaterBlock == 0 ? -1 : blocks.get(firstLaterBlock - 1).maxTimestamp();
+  }
+
   int blockCount() {
     return blocks.size();
   }
