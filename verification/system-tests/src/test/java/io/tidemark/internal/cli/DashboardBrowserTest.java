@@ -107,8 +107,8 @@ class DashboardBrowserTest {
     page.type("nav [href='#records']", ENTER);
     page.type("#search [name=topic]", OrdersTopic.NAME);
     page.type("[name=key]", "customer-4711", ENTER);
-    page.await("#table", "<b>4711</b> cups of tea");
-    page.await("#note", "1 found");
+    page.await("#records", "<b>4711</b> cups of tea");
+    page.await("#records", "1 found");
 
     page.type("nav [href='#entity']", ENTER);
     page.type("[name=entity]", "Cart|7");

@@ -41,6 +41,10 @@ final class DashboardPage {
               "main.js",
               "partition.js",
               "permissions.js",
+              "record-bytes.js",
+              "record-search.js",
+              "record-table.js",
+              "records.js",
               "status.js",
               "tables.js",
               "views.js")
@@ -68,7 +72,7 @@ final class DashboardPage {
    * Embeds the style sheet and the bootstrap script in the page, and allows both by their hashes.
    */
   private static HttpResponse assemblePage() {
-    String style = readResource("page.css");
+    String style = readResource("page.css") + readResource("records.css");
     String script = readResource("scripts/bootstrap.js");
     String html =
         readResource("page.html").replace("/* style */", style).replace("/* script */", script);

@@ -138,7 +138,11 @@ public final class DashboardRoutes {
               apiRequest.requirePermission(RequiredPermission.cluster(Operation.DESCRIBE));
               return dispatch(method, endpoint, apiRequest)
                   .thenApplyAsync(
-                      result -> jsonResponse(StatusCodes.OK, result), system.executionContext());
+                      result ->
+                          result instanceof HttpResponse download
+                              ? download
+                              : jsonResponse(StatusCodes.OK, result),
+                      system.executionContext());
             })
         .exceptionally(DashboardRoutes::errorResponse)
         .thenApply(
@@ -206,9 +210,9 @@ public final class DashboardRoutes {
       case "group" ->
           clusterSnapshot().thenApply(it -> DashboardTables.describeGroup(apiRequest, it));
       case "backups" -> BackupRoutes.runTask(apiRequest, BackupTask.Kind.LIST);
-      case "records" -> {
+      case "records", "record", "record-bytes" -> {
         requireLogin();
-        yield RecordSearch.run(apiRequest, system);
+        yield RecordRoutes.read(endpoint, apiRequest, system);
       }
       case "entity" -> {
         requireLogin();

@@ -5,7 +5,7 @@ const LONG_TIMEOUT_MS = 15000;
 const MAX_PARAMETER_LENGTH_IN_URI = 500;
 
 /** The endpoints that wait for a partition's leader, and therefore get the long timeout. */
-const SLOW_ENDPOINTS = ['records', 'entity', 'machine', 'parked'];
+const SLOW_ENDPOINTS = ['records', 'record', 'entity', 'machine', 'parked'];
 
 /** A failure with a message for the operator, as opposed to a node that did not respond at all. */
 export class ApiError extends Error {
@@ -15,13 +15,17 @@ export class ApiError extends Error {
   }
 }
 
+/** Returns the URL of an endpoint, which is also right behind a proxy that changes the path. */
+export function apiUrl(endpoint, query) {
+  return `${location.origin}${location.pathname.replace(/\/$/, '')}/api/${endpoint}?${query}`;
+}
+
 /** Sends a request, and returns its JSON response. An error response is thrown as an ApiError. */
 export async function request(endpoint, parameters = {}, method = 'GET') {
   const {query, headers} = encodeParameters(parameters);
-  const url = `${location.origin}${location.pathname.replace(/\/$/, '')}/api/${endpoint}?${query}`;
   const isSlow = method !== 'GET' || SLOW_ENDPOINTS.includes(endpoint);
   const signal = AbortSignal.timeout(isSlow ? LONG_TIMEOUT_MS : SHORT_TIMEOUT_MS);
-  const response = await fetch(url, {method, headers, signal});
+  const response = await fetch(apiUrl(endpoint, query), {method, headers, signal});
   const body = await response
     .json()
     .catch(() => ({error: `The server answers with status ${response.status}`}));

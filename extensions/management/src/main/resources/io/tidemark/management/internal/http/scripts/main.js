@@ -4,12 +4,11 @@
 // status.js shows the cluster's health, views.js loads the selected view, and changes.js handles
 // the operator's changes.
 
-import {request} from './api.js';
 import {installChangeHandlers} from './changes.js';
-import {byId, element, render} from './dom.js';
+import {byId} from './dom.js';
 import {loadPermissions} from './permissions.js';
 import {loadStatus} from './status.js';
-import {currentView, openView, reloadView, renderError, updateView, VIEWS} from './views.js';
+import {currentView, openView, reloadView, updateView, VIEWS} from './views.js';
 
 const STATUS_REFRESH_MS = 400;
 const MACHINE_REFRESH_MS = 2000;
@@ -25,7 +24,7 @@ function navigate() {
   for (const tab of document.querySelectorAll('header nav a')) {
     tab.setAttribute('aria-current', tab.hash.startsWith(`#${name}`) && 'page');
   }
-  const inputs = document.querySelectorAll('#search input, #lookup input, #inspect input, #filter');
+  const inputs = document.querySelectorAll('#lookup input, #inspect input, #filter');
   for (const input of inputs) {
     input.value = query[input.name] ?? '';
   }
@@ -41,16 +40,6 @@ function submitSearch(event) {
   const query = new URLSearchParams([...new FormData(form)].filter(([, value]) => value));
   history.pushState(null, '', `#${form.dataset.views}?${query}`);
   navigate();
-}
-
-async function suggestTopics(event) {
-  try {
-    const {rows} = await request('topics', {filter: event.target.value});
-    const options = rows.map(topic => element('option', topic.name));
-    render('topics', options);
-  } catch (error) {
-    renderError(error);
-  }
 }
 
 function focusFilterOnSlash(event) {
@@ -79,9 +68,7 @@ async function pollMachineView() {
 }
 
 byId('filter').oninput = () => updateView({from: 0});
-byId('search').topic.oninput = suggestTopics;
-byId('search').topic.onfocus = suggestTopics;
-for (const id of ['search', 'lookup', 'inspect']) byId(id).onsubmit = submitSearch;
+for (const id of ['lookup', 'inspect']) byId(id).onsubmit = submitSearch;
 window.addEventListener('keydown', focusFilterOnSlash);
 window.addEventListener('hashchange', navigate);
 installChangeHandlers();

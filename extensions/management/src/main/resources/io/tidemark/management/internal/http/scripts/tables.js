@@ -1,4 +1,4 @@
-// Builds the tables of topics, partitions, consumer groups, records and an entity's events.
+// Builds the tables of topics, partitions, consumer groups and an entity's events.
 
 import {link, pill, progressPill, replicaRole, table} from './components.js';
 import {element} from './dom.js';
@@ -61,22 +61,6 @@ export function topicTables(topic) {
     table(headings.slice(0, -1), [cells(topic).slice(0, -1)]),
     topic.settings && settingsTable(topic.settings),
   ];
-}
-
-export function recordTable(records) {
-  return table(
-    ['Partition', 'Offset', 'Time', 'Key', 'Value and headers'],
-    records.map(it => [
-      it.partition,
-      formatNumber(it.offset),
-      element('time', formatDateTime(it.timeMs)),
-      element('code', it.key ?? '–'),
-      [
-        element('code', it.value ?? '–'),
-        ...it.headers.map(header => element('code.muted', header)),
-      ],
-    ]),
-  );
 }
 
 /** Builds a table of an entity's events, followed by its durable state if it has one. */

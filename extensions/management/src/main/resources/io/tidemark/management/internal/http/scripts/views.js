@@ -7,10 +7,8 @@ import {byId, render} from './dom.js';
 import {formatNumber} from './format.js';
 import {machineDetails, parkedTimerTable} from './machine.js';
 import {partitionDetails, partitionTitle} from './partition.js';
-import {entityTable, PAGED_TABLES, recordTable, topicTables} from './tables.js';
-
-const MAX_REQUESTS_PER_SEARCH = 30;
-const RECORDS_PER_PAGE = 50;
+import {loadRecords} from './records.js';
+import {entityTable, PAGED_TABLES, topicTables} from './tables.js';
 
 /** The views by their names in the URL. */
 export const VIEWS = {
@@ -20,7 +18,7 @@ export const VIEWS = {
   topic: {title: 'Topic', load: loadTopic},
   groups: {title: 'Consumer groups', load: loadPagedTable, refreshesWithStatus: true},
   group: {title: 'Group', load: loadPagedTable, refreshesWithStatus: true},
-  records: {title: 'Records', load: loadRecords},
+  records: {title: 'Records', load: view => loadRecords(view.query, () => view === current)},
   machine: {title: 'State machine', load: loadMachine},
   entity: {title: 'History', load: loadEntity},
   logging: {title: 'Log levels of this node', load: loadLogLevels},
@@ -40,7 +38,7 @@ export function openView(name, query) {
   render('title', isMachineType ? 'State machines' : `${VIEWS[name].title} ${query.id ?? ''}`);
   for (const id of ['table', 'note', 'error', 'outcome']) render(id);
   for (const id of ['fold', 'previous', 'next']) setPagingButton(id, null);
-  updateView({name, query, from: 0, cursor: null, hideInternal: true});
+  updateView({name, query, from: 0, hideInternal: true});
 }
 
 /** Changes some properties of the current view, such as its page, and loads it again. */
@@ -109,44 +107,6 @@ async function loadTopic(view) {
       ? 'The size is that of one replica of each partition.'
       : 'Its settings need DESCRIBE_CONFIGS on the topic.',
   );
-}
-
-/** Searches one partition after another, until the page is full or the request limit is reached. */
-async function loadRecords(view) {
-  if (!view.query.topic) {
-    render(
-      'note',
-      'Choose a topic. Without offset, time or key, you get the last records of each partition.',
-    );
-    return;
-  }
-  const query = {
-    ...view.query,
-    time: view.query.time ? new Date(view.query.time).toISOString() : '',
-  };
-  const records = [];
-  let cursor = view.cursor ?? {partition: Number(query.partition ?? 0)};
-  let requestCount = 0;
-  while (cursor && records.length < RECORDS_PER_PAGE && requestCount < MAX_REQUESTS_PER_SEARCH) {
-    requestCount++;
-    render('note', `Reading partition ${cursor.partition}…`);
-    const response = await request('records', {...query, ...cursor});
-    if (view !== current) return;
-    records.push(...response.records);
-    render('table', recordTable(records));
-    if (response.next < response.end) {
-      cursor = {...cursor, offset: response.next};
-    } else if (!query.partition && cursor.partition + 1 < response.partitions) {
-      cursor = {partition: cursor.partition + 1};
-    } else {
-      cursor = null;
-    }
-  }
-  render(
-    'note',
-    `${records.length} found. ${cursor ? 'There is more to read.' : 'This is the end.'}`,
-  );
-  setPagingButton('next', cursor && {cursor});
 }
 
 async function loadEntity(view) {
