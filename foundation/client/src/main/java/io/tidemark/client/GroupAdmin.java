@@ -22,12 +22,15 @@ import io.tidemark.internal.protocol.group.GroupRequest.ListGroups;
 import io.tidemark.internal.protocol.group.GroupResponse.GroupDescribed;
 import io.tidemark.internal.protocol.group.GroupResponse.GroupsListed;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
+import io.tidemark.internal.protocol.group.PartitionLag;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
@@ -62,7 +65,8 @@ final class GroupAdmin {
           /* members= */ List.of(),
           /* classicMembers= */ List.of(),
           /* consumers= */ List.of(),
-          /* consumerEpoch= */ 0);
+          /* consumerEpoch= */ 0,
+          /* topicIds= */ List.of());
 
   private final ActorSystem<?> system;
   private final MetadataClient metadata;
@@ -119,18 +123,50 @@ final class GroupAdmin {
         .fetchCommittedOffsets(groupId)
         .thenCompose(
             offsets ->
-                topicNames()
+                describeMembership(groupId)
                     .thenCompose(
-                        topicNames ->
-                            fetchProgress(offsets, topicNames)
-                                .thenCombine(
-                                    describeMembership(groupId),
-                                    (progress, group) ->
-                                        new Results.Group(
-                                            groupId,
-                                            progress,
-                                            group.state(),
-                                            membersOf(group, topicNames)))));
+                        group ->
+                            topicNames()
+                                .thenCompose(names -> describe(groupId, group, offsets, names))));
+  }
+
+  private CompletionStage<GroupDescription> describe(
+      String groupId,
+      GroupDescribed group,
+      List<CommittedOffset> offsets,
+      Map<UUID, String> topicNames) {
+    return fetchProgress(offsets, topicNames)
+        .thenCompose(
+            committed ->
+                findUncommitted(group, offsets, topicNames)
+                    .thenCompose(partitions -> fetchProgress(partitions, topicNames))
+                    .thenApply(
+                        uncommitted ->
+                            new Results.Group(
+                                groupId,
+                                committed,
+                                uncommitted,
+                                group.state(),
+                                membersOf(group, topicNames))));
+  }
+
+  /** Returns a placeholder for each partition that the group reads, but has no offset for. */
+  private CompletionStage<List<CommittedOffset>> findUncommitted(
+      GroupDescribed group, List<CommittedOffset> offsets, Map<UUID, String> topicNames) {
+    return Source.from(group.topicIds())
+        .filter(topicNames::containsKey)
+        .mapAsync(PARALLELISM, id -> metadata.describeTopic(requireNonNull(topicNames.get(id))))
+        .mapConcat(GroupAdmin::partitionIdsOf)
+        .runWith(ForeignStages.detachSink(Sink.seq()), system)
+        .thenApply(
+            subscribed -> {
+              Set<PartitionId> partitions = new HashSet<>(subscribed);
+              group.members().forEach(it -> partitions.addAll(it.partitions()));
+              offsets.forEach(it -> partitions.remove(it.partition()));
+              return partitions.stream()
+                  .map(it -> new CommittedOffset(it, PartitionLag.NO_COMMIT, -1))
+                  .toList();
+            });
   }
 
   /**
@@ -197,27 +233,27 @@ final class GroupAdmin {
         .thenApply(progress -> Map.entry(partition, progress));
   }
 
-  /**
-   * Looks up a partition's end offset, and computes the group's lag. The lag is 0 if only offsets
-   * without records, such as transaction markers, remain, because a consumer would never commit
-   * past them.
-   */
+  /** Looks up a partition's offsets, and computes the group's lag. */
   private static CompletionStage<GroupDescription.Progress> fetchProgress(
       PartitionReader reader, long committedOffset) {
     return reader
-        .latest()
+        .earliest()
         .thenCompose(
-            endOffset ->
+            start ->
+                reader.latest().thenApply(end -> new PartitionLag(committedOffset, start, end)))
+        .thenCompose(
+            lag ->
                 reader
-                    .mayContainRecord(committedOffset, endOffset)
+                    .mayContainRecord(lag.firstUnreadOffset(), lag.highWatermark())
                     // The caller may be allowed to describe the topic, but not to read it.
                     .exceptionally(failure -> true)
                     .thenApply(
-                        hasUnreadRecords ->
+                        mayHaveRecords ->
                             new Results.GroupProgress(
                                 committedOffset,
-                                endOffset,
-                                hasUnreadRecords ? Math.max(0, endOffset - committedOffset) : 0)));
+                                lag.highWatermark(),
+                                lag.lag(mayHaveRecords),
+                                lag.isBeyondEnd() || lag.isBelowStart())));
   }
 
   CompletionStage<Done> setOffsets(String groupId, Map<TopicPartition, Long> offsets) {
@@ -333,10 +369,12 @@ final class GroupAdmin {
   }
 
   CompletionStage<Done> deleteOffsets(String groupId, TopicDescription topic) {
-    List<PartitionId> partitions =
-        IntStream.range(0, topic.partitions().size())
-            .mapToObj(i -> new PartitionId(topic.topicId(), i))
-            .toList();
-    return coordinators.change(new DeleteOffsets(groupId, partitions));
+    return coordinators.change(new DeleteOffsets(groupId, partitionIdsOf(topic)));
+  }
+
+  private static List<PartitionId> partitionIdsOf(TopicDescription topic) {
+    return IntStream.range(0, topic.partitions().size())
+        .mapToObj(i -> new PartitionId(topic.topicId(), i))
+        .toList();
   }
 }

@@ -5,6 +5,7 @@ import io.tidemark.common.GroupState;
 import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
+import java.util.stream.Stream;
 
 /** A snapshot of a consumer group's members, committed offsets and lag. */
 @DoNotInherit
@@ -18,6 +19,13 @@ public interface GroupDescription {
    */
   SortedMap<TopicPartition, Progress> partitions();
 
+  /**
+   * Returns the progress in the partitions that the group reads, but for which it has not committed
+   * an offset. All their records count as lag. The map is empty if the group has had no members for
+   * some minutes, because its coordinator then does not know which topics it reads.
+   */
+  SortedMap<TopicPartition, Progress> uncommittedPartitions();
+
   /** Returns the group's state, which is {@link GroupState#EMPTY} for an unknown group. */
   GroupState state();
 
@@ -27,14 +35,19 @@ public interface GroupDescription {
    */
   Map<String, List<TopicPartition>> members();
 
-  /** Returns the sum of {@link Progress#lag} over all partitions. */
+  /** Returns the sum of {@link Progress#lag} over all partitions, with and without a commit. */
   default long lag() {
-    return partitions().values().stream().mapToLong(Progress::lag).sum();
+    return Stream.concat(partitions().values().stream(), uncommittedPartitions().values().stream())
+        .mapToLong(Progress::lag)
+        .sum();
   }
 
   /** How far a group has consumed one partition. */
   interface Progress {
-    /** Returns the offset at which the group would continue after a restart. */
+    /**
+     * Returns the offset at which the group would continue after a restart, or −1 in {@link
+     * GroupDescription#uncommittedPartitions}.
+     */
     long committed();
 
     /**
@@ -45,8 +58,15 @@ public interface GroupDescription {
     /**
      * Returns an upper bound for the number of records that the group has yet to commit. It
      * includes the offsets of transaction markers and of records that compaction has removed, but
-     * is 0 if only such offsets are left.
+     * is 0 if only such offsets are left. If the group has no offset, or its offset is out of
+     * range, all records in the log count.
      */
     long lag();
+
+    /**
+     * Returns whether the committed offset is beyond the log's end, or below its start because
+     * records were deleted before the group committed them.
+     */
+    boolean isOutOfRange();
   }
 }

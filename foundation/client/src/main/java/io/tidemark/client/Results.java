@@ -47,11 +47,12 @@ final class Results {
   record Group(
       String groupId,
       SortedMap<TopicPartition, GroupDescription.Progress> partitions,
+      SortedMap<TopicPartition, GroupDescription.Progress> uncommittedPartitions,
       GroupState state,
       Map<String, List<TopicPartition>> members)
       implements GroupDescription {}
 
-  record GroupProgress(long committed, long latest, long lag)
+  record GroupProgress(long committed, long latest, long lag, boolean isOutOfRange)
       implements GroupDescription.Progress {}
 
   record Quorum(

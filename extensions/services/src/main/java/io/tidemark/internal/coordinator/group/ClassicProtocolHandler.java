@@ -148,6 +148,7 @@ final class ClassicProtocolHandler {
     if (isNew) {
       group.attachClassic(classicGroupOf(group));
       group.markActive();
+      group.activity.noteNewMember();
     }
     classicGroupOf(group)
         .handleJoin(

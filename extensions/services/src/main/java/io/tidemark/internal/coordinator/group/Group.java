@@ -17,6 +17,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -257,6 +258,8 @@ final class Group {
 
   private final Map<UUID, String> topicNames = new HashMap<>();
 
+  final GroupActivity activity = new GroupActivity();
+
   Group(String id) {
     this.id = id;
   }
@@ -321,6 +324,7 @@ final class Group {
       classic = null;
     }
     markActive();
+    activity.noteNewMember();
     return member;
   }
 
@@ -481,6 +485,19 @@ final class Group {
           .forEach(it -> all.addAll(it.topics()));
     }
     return all;
+  }
+
+  /** Returns the IDs of the existing topics that the members read, or that recent members read. */
+  List<UUID> readTopicIds(Map<String, TopicIdAndPartitionCount> topics) {
+    if (!hasMembers()) {
+      return activity.topicIds();
+    }
+    return subscribedTopics().stream()
+        .sorted()
+        .map(topics::get)
+        .filter(Objects::nonNull)
+        .map(TopicIdAndPartitionCount::id)
+        .toList();
   }
 
   boolean hadMembers() {

@@ -56,7 +56,8 @@ final class GroupAdministration {
                         member.requireConsumer().epoch(),
                         List.copyOf(member.target())))
             .toList(),
-        group.consumerEpoch());
+        group.consumerEpoch(),
+        group.readTopicIds(groups.topics()));
   }
 
   /** Deletes a group and its offsets, unless it has members or open transactions. */

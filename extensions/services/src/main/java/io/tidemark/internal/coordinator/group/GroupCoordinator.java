@@ -161,8 +161,9 @@ public final class GroupCoordinator
       case GroupRequest.CommitOffsets commit ->
           respond.accept(offsets.handleCommit(commit, nowNanos));
       case GroupRequest.FetchOffsets fetch -> respond.accept(offsets.handleFetch(fetch));
-      case GroupRequest.ListGroups list -> respond.accept(groups.list(list));
+      case GroupRequest.ListGroups list -> respond.accept(groups.list(list, nowNanos));
     }
+    groups.completeRequest(request.groupId(), nowNanos);
   }
 
   @Override

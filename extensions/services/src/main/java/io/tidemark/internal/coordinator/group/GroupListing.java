@@ -20,7 +20,8 @@ import java.util.Map;
  */
 final class GroupListing {
   /**
-   * A page ends with the group that brings its total of groups, members and offsets to this number.
+   * A page ends with the group that brings its total of groups, members, offsets and topics to this
+   * number.
    */
   static final int PAGE_ENTRIES = 1_000;
 
@@ -34,25 +35,30 @@ final class GroupListing {
    * remain.
    */
   static GroupsListed firstPage(
-      Collection<Group> groups, Map<String, TopicIdAndPartitionCount> topics) {
+      Collection<Group> groups, Map<String, TopicIdAndPartitionCount> topics, long nowNanos) {
     List<ListedGroup> page = new ArrayList<>();
     Iterator<Group> rest = groups.iterator();
     for (int entries = 0; entries < PAGE_ENTRIES && rest.hasNext(); ) {
       Group group = rest.next();
       if (group.exists()) {
-        ListedGroup listed = describe(group, topics);
+        ListedGroup listed = describe(group, topics, nowNanos);
         page.add(listed);
         // The empty ID asks for the first page, so no page may end with that group.
         if (!group.id.isEmpty()) {
           entries +=
-              1 + group.id.length() / ENTRY_BYTES + listed.members().size() + group.offsets.size();
+              1
+                  + group.id.length() / ENTRY_BYTES
+                  + listed.members().size()
+                  + group.offsets.size()
+                  + listed.topicIds().size();
         }
       }
     }
     return new GroupsListed(ErrorCode.NONE, page, rest.hasNext());
   }
 
-  private static ListedGroup describe(Group group, Map<String, TopicIdAndPartitionCount> topics) {
+  private static ListedGroup describe(
+      Group group, Map<String, TopicIdAndPartitionCount> topics, long nowNanos) {
     return new ListedGroup(
         group.id,
         membersOf(group, topics),
@@ -62,7 +68,9 @@ final class GroupListing {
             .toList(),
         group.state(),
         group.protocolType(),
-        group.consumerEpoch());
+        group.consumerEpoch(),
+        group.readTopicIds(topics),
+        group.activity.sinceJoinMs(nowNanos));
   }
 
   /**

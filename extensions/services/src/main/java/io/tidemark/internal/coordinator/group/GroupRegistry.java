@@ -119,6 +119,7 @@ final class GroupRegistry {
       if (group.classic() != null) {
         group.classic().resumeAfterLoad(nowNanos);
       }
+      group.activity.resumeAfterLoad();
     }
   }
 
@@ -226,9 +227,17 @@ final class GroupRegistry {
     return groups.keySet();
   }
 
-  GroupResponse list(GroupRequest.ListGroups request) {
+  /** Records the time of a join, if the group's last request has added a member. */
+  void completeRequest(String groupId, long nowNanos) {
+    Group group = groups.get(groupId);
+    if (group != null) {
+      group.activity.completeRequest(nowNanos, () -> group.readTopicIds(topics));
+    }
+  }
+
+  GroupResponse list(GroupRequest.ListGroups request, long nowNanos) {
     return GroupListing.firstPage(
-        groups.tailMap(request.after(), request.after().isEmpty()).values(), topics);
+        groups.tailMap(request.after(), request.after().isEmpty()).values(), topics, nowNanos);
   }
 
   long baseVersion() {
@@ -434,6 +443,7 @@ final class GroupRegistry {
       if (group.classic() != null) {
         group.classic().handleTimePassed(nowNanos);
       }
+      group.activity.handleTimePassed(nowNanos);
     }
     groups
         .values()

@@ -11,6 +11,8 @@ import io.tidemark.internal.version.SinceFeatureLevel;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -118,7 +120,9 @@ public sealed interface GroupResponse extends Response {
                           List.of(),
                           group.state(),
                           group.protocolType(),
-                          group.consumerEpoch()))
+                          group.consumerEpoch(),
+                          /* topicIds= */ List.of(),
+                          /* sinceJoinMs= */ 0))
               .toList(),
           more);
     }
@@ -128,6 +132,8 @@ public sealed interface GroupResponse extends Response {
    * A group with its members and its committed offsets, without their metadata.
    *
    * @param consumerEpoch see {@link GroupDescribed}
+   * @param topicIds see {@link GroupDescribed}
+   * @param sinceJoinMs the time since a member last joined; 0 if none has joined recently
    */
   record ListedGroup(
       String id,
@@ -135,7 +141,13 @@ public sealed interface GroupResponse extends Response {
       List<CommittedOffset> offsets,
       GroupState state,
       String protocolType,
-      int consumerEpoch) {}
+      int consumerEpoch,
+      @SinceFeatureLevel(value = 2, ignorable = true) List<UUID> topicIds,
+      @SinceFeatureLevel(value = 2, ignorable = true) long sinceJoinMs) {
+    public ListedGroup {
+      topicIds = Objects.requireNonNullElse(topicIds, List.of());
+    }
+  }
 
   /** A member with the partitions that it reads. */
   record ListedMember(String id, List<PartitionId> partitions) {}
@@ -184,6 +196,8 @@ public sealed interface GroupResponse extends Response {
    * @param members all members. The next two lists add details about the members that are Kafka
    *     clients
    * @param consumerEpoch the highest member epoch; 0 unless the group uses the protocol of KIP-848
+   * @param topicIds the topics to which the members subscribe or, without members, those of the
+   *     members that joined recently. Their partitions have lag even without a committed offset
    */
   record GroupDescribed(
       ErrorCode error,
@@ -193,8 +207,12 @@ public sealed interface GroupResponse extends Response {
       List<ListedMember> members,
       List<ClassicMembership.Assigned> classicMembers,
       List<DescribedConsumer> consumers,
-      int consumerEpoch)
+      int consumerEpoch,
+      @SinceFeatureLevel(value = 2, ignorable = true) List<UUID> topicIds)
       implements GroupResponse {
+    public GroupDescribed {
+      topicIds = Objects.requireNonNullElse(topicIds, List.of());
+    }
 
     /**
      * Omits the members' subscriptions, which only Kafka clients need, and which would exceed the
@@ -203,7 +221,15 @@ public sealed interface GroupResponse extends Response {
     @Override
     public GroupResponse forNativeClient() {
       return new GroupDescribed(
-          error, state, protocolType, protocol, members, List.of(), List.of(), consumerEpoch);
+          error,
+          state,
+          protocolType,
+          protocol,
+          members,
+          List.of(),
+          List.of(),
+          consumerEpoch,
+          topicIds);
     }
   }
 
