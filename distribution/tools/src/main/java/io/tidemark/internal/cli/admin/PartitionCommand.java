@@ -75,6 +75,9 @@ public final class PartitionCommand implements Callable<Integer> {
                     .filter(PartitionReport.Replica::inSync)
                     .map(PartitionReport.Replica::node)
                     .toList()));
+    if (report.stale()) {
+      lines.add("The node knows no controller, so the leader and the ISR may be old.");
+    }
     lines.add("");
     lines.addAll(
         ReplicaLogDrawing.draw(

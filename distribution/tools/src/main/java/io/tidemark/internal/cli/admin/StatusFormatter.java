@@ -30,6 +30,11 @@ final class StatusFormatter {
 
   static String format(ClusterStatusReport status) {
     List<String> lines = new ArrayList<>(List.of(status.summary(), ""));
+    if (status.stale()) {
+      lines.add(
+          "Without a controller, the leaders, in-sync replicas and backups below may be old.");
+      lines.add("");
+    }
     for (Problem problem : status.problems()) {
       lines.add("%-9s %s".formatted(problem.severity(), problem.text()));
       lines.add("%-9s What to do: %s".formatted("", problem.advice()));
@@ -40,7 +45,7 @@ final class StatusFormatter {
         status.nodes().stream()
             .mapToInt(it -> String.valueOf(it.id()).length())
             .reduce(5, Math::max);
-    String rowFormat = "%-" + width + "s %-12s %-11s %6s %14s %11s  %-14s  %s";
+    String rowFormat = "%-" + width + "s %-12s %-11s %7s %16s %11s  %-14s  %s";
     lines.add(
         rowFormat.formatted(
             "node", "state", "quorum", "leads", "in sync", "free disk", "version", "address"));
@@ -51,8 +56,8 @@ final class StatusFormatter {
               node.id(),
               node.state().name().toLowerCase(Locale.ROOT),
               node.controller() ? "controller" : vote,
-              node.leaders(),
-              node.inSync() + " of " + node.replicas(),
+              QuantityFormatter.figure(node.leaders()),
+              QuantityFormatter.figure(node.inSync()) + " of " + node.replicas(),
               formatFreeSpace(node.disk()),
               node.version(),
               node.address() + formatMode(node)));
@@ -64,9 +69,10 @@ final class StatusFormatter {
       lines.add(
           String.format(
               Locale.ROOT,
-              "Machine type '%s': %,d state machines, %,d timers, %,d parked;"
+              "Machine type '%s': %s%,d state machines, %,d timers, %,d parked;"
                   + " %d of %d partitions led, %d of %d replicas loaded",
               summary.type(),
+              summary.partial() ? "at least " : "",
               summary.machines(),
               summary.timers(),
               summary.parked(),
@@ -124,7 +130,7 @@ final class StatusFormatter {
   private static String formatMode(ClusterStatusReport.Node node) {
     return switch (node.mode()) {
       case ACTIVE -> "";
-      case DRAINING -> " (draining)";
+      case DRAINING -> node.drained() ? " (drained)" : " (draining)";
       case NO_STORAGE -> " (no storage)";
     };
   }

@@ -25,6 +25,7 @@ class PartitionCommandTest {
             /* partition= */ 0,
             /* leader= */ 1,
             /* leaderEpoch= */ 0,
+            /* stale= */ false,
             replicas,
             List.of()));
   }

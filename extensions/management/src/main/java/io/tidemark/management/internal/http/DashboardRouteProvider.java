@@ -12,6 +12,7 @@ import io.tidemark.internal.security.Caller;
 import io.tidemark.internal.settings.SettingsReader;
 import io.tidemark.management.internal.http.DashboardRoutes.Permissions;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
+import io.tidemark.management.internal.monitor.NodeReporter;
 import java.util.regex.Pattern;
 
 /**
@@ -64,6 +65,8 @@ public final class DashboardRouteProvider implements ManagementRouteProvider {
    */
   @Override
   public Route routes(ManagementRouteProviderSettings settings) {
+    NodeReporter.get(system)
+        .setDashboardUrl(settings.selfBaseUri().addPathSegment("tidemark") + "/");
     return LimitedPortGuard.guard(
         "tidemark", routes(system.settings().config(), settings.readOnly()));
   }

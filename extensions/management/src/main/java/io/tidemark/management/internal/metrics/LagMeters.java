@@ -9,6 +9,7 @@ import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.management.internal.monitor.ClusterMonitor;
+import io.tidemark.management.internal.status.Figure;
 import io.tidemark.management.internal.status.GroupLag;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -21,8 +22,9 @@ import java.util.stream.Collectors;
 /**
  * Registers Micrometer meters for consumer lag and replication lag. To avoid duplicates across the
  * cluster, a node reports only the consumer groups that it coordinates and the followers of the
- * partitions that it leads. Of those groups, only the 500 with the largest lag are reported. It
- * also counts the records that its own replicas have truncated to match their leaders.
+ * partitions that it leads. A group whose coordinator does not respond is reported as NaN by every
+ * node that knows it. Of those groups, only the 500 with the largest lag are reported. It also
+ * counts the records that its own replicas have truncated to match their leaders.
  */
 public final class LagMeters {
   /**
@@ -41,12 +43,13 @@ public final class LagMeters {
   public LagMeters(MeterRegistry registry) {
     groupLag =
         MultiGauge.builder("tidemark.group.lag")
-            .description("Records that the group has not committed")
+            .description("Records that the group has not committed; NaN if unknown")
             .register(registry);
     groupStalledTime =
         MultiGauge.builder("tidemark.group.stalled")
             .baseUnit("seconds")
-            .description("Time without a commit in a partition with lag; 0 without members")
+            .description(
+                "Time without a commit in a partition with lag; 0 if no consumer runs or restarts")
             .register(registry);
     Gauge.builder("tidemark.follower.lag.time.max", () -> maxFollowerLagMs / 1e3)
         .baseUnit("seconds")
@@ -67,27 +70,44 @@ public final class LagMeters {
     maxFollowerLag = snapshot.view().maxFollowerLag();
     groups =
         snapshot.groups().stream()
-            .filter(it -> it.coordinator() == snapshot.view().self())
-            .sorted(Comparator.comparingLong(GroupLag::lag).reversed())
+            .filter(
+                it ->
+                    it.coordinator() == snapshot.view().self()
+                        || it.coordinator() == GroupLag.NO_COORDINATOR)
+            // At the limit, neither the groups of a lost coordinator nor busy groups may displace a
+            // stalled one.
+            .sorted(
+                Comparator.comparing((GroupLag it) -> it.state() != GroupLag.State.STALLED)
+                    .thenComparing(it -> it.coordinator() == GroupLag.NO_COORDINATOR)
+                    .thenComparing(GroupLag::lag, Figure.WORST_FIRST))
             .limit(MAX_GROUPS)
             .collect(Collectors.toMap(GroupLag::id, it -> it));
     registerRows(groupLag, GroupLag::lag);
-    registerRows(
-        groupStalledTime,
-        it -> it.members().isEmpty() ? 0 : MILLISECONDS.toSeconds(it.stalledMs()));
+    registerRows(groupStalledTime, LagMeters::stalledSeconds);
+  }
+
+  private static Figure stalledSeconds(GroupLag group) {
+    if (group.state() == GroupLag.State.STALLED) {
+      return Figure.of(MILLISECONDS.toSeconds(group.stalledMs()));
+    }
+    return group.lag() instanceof Figure.Known ? Figure.of(0) : Figure.UNKNOWN;
   }
 
   /**
    * Registers one row per group. Each row looks up its current value, because replacing the rows at
    * every update could make them disappear from a concurrent scrape.
    */
-  private void registerRows(MultiGauge gauge, Function<GroupLag, Long> value) {
+  private void registerRows(MultiGauge gauge, Function<GroupLag, Figure> value) {
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
     for (String id : groups.keySet()) {
       rows.add(
           MultiGauge.Row.of(
               Tags.of("group", id),
-              () -> Optional.ofNullable(groups.get(id)).map(value).orElse(0L)));
+              () ->
+                  Optional.ofNullable(groups.get(id))
+                      .map(value)
+                      .orElse(Figure.UNKNOWN)
+                      .toMetric()));
     }
     gauge.register(rows);
   }

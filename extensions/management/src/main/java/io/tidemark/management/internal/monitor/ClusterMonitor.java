@@ -207,10 +207,10 @@ public final class ClusterMonitor implements Extension {
     List<GroupLag> groups =
         lagTracker.update(view, TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
     unreadRecordsProbe.evictUnused();
-    List<GroupLag> stalled = groups.stream().filter(it -> it.stalledMs() > 0).toList();
+
     Snapshot result =
         new Snapshot(
-            view, groups, ClusterStatusReport.of(view, stalled, history, recentFailovers()));
+            view, groups, ClusterStatusReport.of(view, groups, history, recentFailovers()));
     listeners.forEach(it -> it.accept(result));
     return result;
   }

@@ -7,9 +7,12 @@ import io.tidemark.internal.partition.ArchiveStatus;
 import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.partition.compaction.CompactionStatus;
 import io.tidemark.internal.protocol.PartitionId;
-import java.util.Comparator;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.PartitionState;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.UUID;
 import java.util.stream.Stream;
 
@@ -138,14 +141,75 @@ public record ClusterView(
   }
 
   /**
-   * Returns the replica with the highest high watermark, so that a partition's offsets can be shown
-   * even without a report from its leader.
+   * Returns a partition's log as its leader has reported it. Without that report, the partition's
+   * offsets are unknown, because any other replica may be behind.
    */
-  public ReplicaStatus mostAdvancedReplica(PartitionId partition) {
-    return image.requirePartition(partition).replicas().stream()
-        .map(node -> replica(partition, node))
-        .max(Comparator.comparingLong(ReplicaStatus::highWatermark))
-        .orElseThrow();
+  public Optional<ReplicaStatus> leaderLog(PartitionId partition) {
+    return Optional.of(replica(partition, image.requirePartition(partition).leader()))
+        .filter(it -> it.startOffset() >= 0 && it.highWatermark() >= 0);
+  }
+
+  /**
+   * Returns whether the metadata may be old, because this node knows no running controller. Nobody
+   * then records that a leader has failed or that a replica has fallen behind.
+   */
+  public boolean isStale() {
+    return controller < 0 || isDown(controller);
+  }
+
+  /**
+   * Returns a partition's leader and ISR without the nodes that are down, which the metadata lists
+   * until a controller has removed them.
+   */
+  public PartitionState partitionState(PartitionId partition) {
+    PartitionState state = image.requirePartition(partition);
+    if (state.replicas().stream().noneMatch(this::isDown)) {
+      return state;
+    }
+    return new PartitionState(
+        state.replicas(),
+        state.isr().stream().filter(it -> !isDown(it)).toList(),
+        state.elr(),
+        isDown(state.leader()) ? PartitionState.NO_LEADER : state.leader(),
+        state.leaderEpoch(),
+        state.partitionEpoch(),
+        state.recovering(),
+        state.adding(),
+        state.removing(),
+        state.offline(),
+        state.uncleanEpoch(),
+        state.pinned(),
+        state.lastKnownElr(),
+        state.provisional());
+  }
+
+  private boolean isDown(int nodeId) {
+    return peer(nodeId).contact() == NodeObservation.Contact.EXITED;
+  }
+
+  /**
+   * Returns the ID of the coordinating node for each partition of the groups topic whose leader has
+   * listed its groups.
+   */
+  public Map<Integer, Integer> respondingCoordinators() {
+    Map<Integer, Integer> coordinators = new HashMap<>();
+    for (PartitionId partition : image.partitionsOf(TopicName.GROUPS)) {
+      int leader = image.requirePartition(partition).leader();
+      NodeReport report = peer(leader).report();
+      if (report != null
+          && (report.coordinatorPartitions() == null
+              || report.coordinatorPartitions().contains(partition.partition()))) {
+        coordinators.put(partition.partition(), leader);
+      }
+    }
+    return coordinators;
+  }
+
+  /**
+   * Returns the number of partitions of the groups topic whose groups are missing from the reports.
+   */
+  public int countUnavailableCoordinators() {
+    return image.partitionsOf(TopicName.GROUPS).size() - respondingCoordinators().size();
   }
 
   /**

@@ -2,30 +2,33 @@ package io.tidemark.management.internal.status;
 
 import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.protocol.PartitionId;
+import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.group.GroupRequestRules;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
+import io.tidemark.internal.protocol.group.PartitionLag;
 import io.tidemark.management.internal.status.GroupLag.Position;
+import io.tidemark.management.internal.status.GroupLag.State;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes the lag of each consumer group, and detects groups that have stopped making progress.
+ * Derives the lag and the state of each consumer group from the nodes' reports. It remembers the
+ * groups between polls, to detect those that have stopped making progress, and so that a group does
+ * not vanish when its coordinator stops responding.
  *
- * <p>Lag alone does not distinguish a busy consumer from a stuck one, so this class remembers how
- * long each committed offset has stayed unchanged, and compares that with {@code
- * tidemark.management.group-stalled-after}. Before it reports a group as stalled, it checks that
- * the remaining offsets contain real records, and not only transaction markers or gaps left by
- * compaction.
+ * <p>Invariant: a lag is known only if the current coordinator and the current leader have
+ * reported.
  */
 public final class GroupLagTracker {
-  private record GroupPartition(String group, PartitionId partition) {}
-
   /** Offsets of a partition that a group has not committed; {@code until} is exclusive. */
   public record Range(String topic, int partition, long from, long until) {}
 
@@ -42,22 +45,6 @@ public final class GroupLagTracker {
   }
 
   /**
-   * A group's position in one partition when it was last seen not to be stuck.
-   *
-   * @param offset the committed offset, or the assumed start if the group has not committed
-   * @param firstUnreadOffset the first offset that may hold an unread record
-   * @param wasLagging whether the group was behind at that time
-   * @param observedAtMs the monotonic time of the observation
-   * @param highWatermark the high watermark at that time
-   */
-  private record LastProgress(
-      long offset,
-      long firstUnreadOffset,
-      boolean wasLagging,
-      long observedAtMs,
-      long highWatermark) {}
-
-  /**
    * How soon an unchanged offset in a compacted topic is checked for remaining records. Such a log
    * often ends with a gap, which would otherwise show as lag.
    */
@@ -66,7 +53,8 @@ public final class GroupLagTracker {
   private final long stalledAfterMs;
   private final Function<Range, Content> contentLookup;
 
-  private Map<GroupPartition, LastProgress> lastProgress = new HashMap<>();
+  /** Each group's detector for each of its partitions, by group ID. */
+  private Map<String, Map<PartitionId, StallDetector>> detectors = Map.of();
 
   /**
    * Creates a tracker that reports a group as stalled after {@code stalledAfterMs} without a
@@ -86,134 +74,182 @@ public final class GroupLagTracker {
    * @param nowMs the current monotonic time
    */
   public List<GroupLag> update(ClusterView view, long nowMs) {
-    Map<GroupPartition, LastProgress> previousProgress = lastProgress;
-    lastProgress = new HashMap<>();
+    Map<Integer, Integer> coordinators = view.respondingCoordinators();
+    int partitionCount = view.image().partitionsOf(TopicName.GROUPS).size();
+    if (partitionCount == 0) {
+      return List.of();
+    }
+    Function<String, Integer> coordinatorOf =
+        id ->
+            coordinators.getOrDefault(
+                GroupRequestRules.partitionOf(id, partitionCount), GroupLag.NO_COORDINATOR);
+    Map<String, Map<PartitionId, StallDetector>> previous = detectors;
+    detectors = new HashMap<>();
     Map<String, GroupLag> groups = new TreeMap<>();
     view.peers()
         .forEach(
             (node, peer) -> {
               if (peer.report() != null) {
                 for (ListedGroup group : peer.report().groups()) {
-                  groups.put(
-                      group.id(),
-                      summarize(
-                          group, node, updatePositions(group, view, previousProgress, nowMs)));
+                  // A replaced coordinator may still report the group, with old offsets.
+                  if (coordinatorOf.apply(group.id()).equals(node)) {
+                    var known = previous.getOrDefault(group.id(), Map.of());
+                    groups.put(group.id(), new Poll(view, group, nowMs).track(node, known));
+                  }
                 }
               }
             });
+    previous.forEach(
+        (id, known) -> {
+          if (coordinatorOf.apply(id) == GroupLag.NO_COORDINATOR) {
+            detectors.put(id, known);
+            groups.put(id, withoutCoordinator(view, id, known));
+          }
+        });
     return List.copyOf(groups.values());
   }
 
-  /** Combines a group's positions in its partitions into its total lag and its longest stall. */
-  private static GroupLag summarize(ListedGroup group, int coordinator, List<Position> positions) {
-    return new GroupLag(
-        group.id(),
-        coordinator,
-        group.members().stream().map(ListedMember::id).toList(),
-        positions.stream().mapToLong(Position::lag).sum(),
-        positions.stream().mapToLong(Position::stalledMs).max().orElse(0),
-        positions);
-  }
-
-  /**
-   * Records a group's progress in each partition that it reads or has an offset for, and returns
-   * its positions, sorted by topic and partition.
-   */
-  private List<Position> updatePositions(
-      ListedGroup group,
-      ClusterView view,
-      Map<GroupPartition, LastProgress> previousProgress,
-      long nowMs) {
-    Map<PartitionId, String> assignedMembers = new HashMap<>();
-    group
-        .members()
-        .forEach(member -> member.partitions().forEach(it -> assignedMembers.put(it, member.id())));
-    Map<PartitionId, Long> offsets = new HashMap<>();
-    assignedMembers.keySet().forEach(it -> offsets.put(it, -1L));
-    group.offsets().forEach(it -> offsets.put(it.partition(), it.offset()));
-    offsets.keySet().removeIf(it -> view.image().partition(it) == null);
-
+  private static GroupLag withoutCoordinator(
+      ClusterView view, String id, Map<PartitionId, StallDetector> known) {
     List<Position> positions = new ArrayList<>();
-    offsets.forEach(
-        (partition, committed) -> {
-          GroupPartition key = new GroupPartition(group.id(), partition);
-          ReplicaStatus log = view.mostAdvancedReplica(partition);
-          LastProgress last = previousProgress.get(key);
-          long offset = committed >= 0 ? committed : assumedStartOffset(last, log);
-          // The earlier observation counts only while the group's offset has not moved.
-          LastProgress unmoved = last != null && last.offset() == offset ? last : null;
-          long firstUnreadOffset = unmoved == null ? offset : unmoved.firstUnreadOffset();
-          // A group keeps the offsets of topics that its members no longer read. Those offsets
-          // never advance, and must not make the group look stalled.
-          boolean isConsumed = assignedMembers.isEmpty() || assignedMembers.containsKey(partition);
-          long stuckMs = 0;
-          Content content = Content.UNKNOWN;
-          LastProgress progress = null;
-          if (unmoved != null
-              && unmoved.wasLagging()
-              && isConsumed
-              && lagOf(firstUnreadOffset, log) > 0) {
-            stuckMs = nowMs - unmoved.observedAtMs();
-            if (stuckMs > checkAfterMs(view, partition)) {
-              content =
-                  contentLookup.apply(
-                      new Range(
-                          view.topicOf(partition),
-                          partition.partition(),
-                          firstUnreadOffset,
-                          unmoved.highWatermark()));
-            }
-            if (content == Content.NOTHING) {
-              firstUnreadOffset = Math.max(firstUnreadOffset, unmoved.highWatermark());
-            } else if (content != Content.OPEN_TRANSACTION) {
-              // The group may have records to read, so its time without progress keeps growing.
-              progress = unmoved;
-            }
+    known.forEach(
+        (partition, detector) -> {
+          if (view.image().partition(partition) != null) {
+            positions.add(unknownPosition(view, partition, /* member= */ null, detector));
           }
-          long lag = lagOf(firstUnreadOffset, log);
-          if (progress == null) {
-            progress =
-                new LastProgress(
-                    offset, firstUnreadOffset, isConsumed && lag > 0, nowMs, log.highWatermark());
-          }
-          lastProgress.put(key, progress);
-          positions.add(
-              new Position(
-                  view.topicOf(partition),
-                  partition.partition(),
-                  assignedMembers.get(partition),
-                  committed,
-                  log.highWatermark(),
-                  lag,
-                  content == Content.RECORDS && stuckMs > stalledAfterMs ? stuckMs : 0));
         });
-    positions.sort(Comparator.comparing(Position::topic).thenComparingInt(Position::partition));
-    return positions;
+    return GroupLag.of(id, GroupLag.NO_COORDINATOR, List.of(), sorted(positions));
   }
 
-  /**
-   * Returns the distance from an offset to the high watermark, without the offsets that have been
-   * deleted.
-   */
-  private static long lagOf(long offset, ReplicaStatus log) {
-    return Math.max(0, log.highWatermark() - Math.max(offset, log.startOffset()));
+  private static Position unknownPosition(
+      ClusterView view, PartitionId partition, @Nullable String member, StallDetector detector) {
+    return new Position(
+        view.topicOf(partition),
+        partition.partition(),
+        member,
+        detector.committed(),
+        /* startOffset= */ Figure.UNKNOWN,
+        /* highWatermark= */ Figure.UNKNOWN,
+        /* lag= */ Figure.UNKNOWN,
+        /* stalledMs= */ 0,
+        State.UNKNOWN);
   }
 
-  /**
-   * Returns how long a group's offset in this partition must stay unchanged before the log is
-   * checked for unread records.
-   */
-  private long checkAfterMs(ClusterView view, PartitionId partition) {
-    return view.image().requireTopic(partition.topicId()).config().compaction() == null
-        ? stalledAfterMs
-        : Math.min(stalledAfterMs, COMPACTED_CHECK_MS);
+  private static List<Position> sorted(List<Position> positions) {
+    return positions.stream()
+        .sorted(Comparator.comparing(Position::topic).thenComparingInt(Position::partition))
+        .toList();
   }
 
-  /**
-   * Returns the position to assume for a group without a commit: the high watermark when it was
-   * first seen. The group may have started at the log's end, so older records do not count as lag.
-   */
-  private static long assumedStartOffset(@Nullable LastProgress last, ReplicaStatus log) {
-    return last == null || last.offset() < 0 ? log.highWatermark() : last.offset();
+  /** One group as its coordinator has reported it in one poll. */
+  private final class Poll {
+    private final ClusterView view;
+    private final ListedGroup group;
+    private final long nowMs;
+    private final Map<PartitionId, String> assignedMembers = new HashMap<>();
+
+    /** The partitions that the group's current or recent members read. */
+    private final Set<PartitionId> subscribed;
+
+    Poll(ClusterView view, ListedGroup group, long nowMs) {
+      this.view = view;
+      this.group = group;
+      this.nowMs = nowMs;
+      for (ListedMember member : group.members()) {
+        member.partitions().forEach(it -> assignedMembers.put(it, member.id()));
+      }
+      subscribed = new HashSet<>(assignedMembers.keySet());
+      group.topicIds().stream()
+          .filter(view.image().topicsById()::containsKey)
+          .map(it -> view.image().requireTopic(it).name())
+          .forEach(it -> subscribed.addAll(view.image().partitionsOf(it)));
+    }
+
+    /** Records the group's progress in each partition that it reads or has an offset for. */
+    GroupLag track(int coordinator, Map<PartitionId, StallDetector> known) {
+      Map<PartitionId, Long> offsets = new HashMap<>();
+      subscribed.forEach(it -> offsets.put(it, PartitionLag.NO_COMMIT));
+      group.offsets().forEach(it -> offsets.put(it.partition(), it.offset()));
+      offsets.keySet().removeIf(it -> view.image().partition(it) == null);
+
+      Map<PartitionId, StallDetector> current = new HashMap<>();
+      List<Position> positions = new ArrayList<>();
+      offsets.forEach(
+          (partition, committed) -> {
+            StallDetector detector = known.get(partition);
+            if (detector == null || detector.committed() != committed) {
+              detector = new StallDetector(committed, nowMs);
+            }
+            current.put(partition, detector);
+            positions.add(positionIn(partition, detector));
+          });
+      detectors.put(group.id(), current);
+      List<String> members = group.members().stream().map(ListedMember::id).toList();
+      return GroupLag.of(group.id(), coordinator, members, sorted(positions));
+    }
+
+    private Position positionIn(PartitionId partition, StallDetector detector) {
+      String member = assignedMembers.get(partition);
+      ReplicaStatus log = view.leaderLog(partition).orElse(null);
+      if (log == null) {
+        return unknownPosition(view, partition, member, detector);
+      }
+      PartitionLag lag = detector.compareWith(log.startOffset(), log.highWatermark(), nowMs);
+      long stalledMs = measureStall(partition, detector, lag);
+      long unread = lag.lag(detector.mayHaveRecords(lag));
+      State state;
+      if (lag.isBeyondEnd()) {
+        state = State.BEYOND_END;
+      } else if (stalledMs > 0 && hasConsumerWithin(stalledMs)) {
+        state = State.STALLED;
+      } else if (detector.hasMissedRecords(lag)) {
+        state = State.BELOW_START;
+      } else if (stalledMs > 0) {
+        state = State.STOPPED;
+      } else {
+        state = unread > 0 ? State.BEHIND : State.UP_TO_DATE;
+      }
+      return new Position(
+          view.topicOf(partition),
+          partition.partition(),
+          member,
+          detector.committed(),
+          Figure.of(log.startOffset()),
+          Figure.of(log.highWatermark()),
+          Figure.of(unread),
+          stalledMs,
+          state);
+    }
+
+    /** Returns how long records have been waiting, or 0 if that is not too long. */
+    private long measureStall(PartitionId partition, StallDetector detector, PartitionLag lag) {
+      // A group keeps the offsets of topics that its members no longer read. Those offsets never
+      // advance, and must not make the group look stalled.
+      boolean isAbandoned = !subscribed.isEmpty() && !subscribed.contains(partition);
+      if (isAbandoned || lag.isBeyondEnd()) {
+        detector.reset();
+        return 0;
+      }
+      boolean isCompacted =
+          view.image().requireTopic(partition.topicId()).config().compaction() != null;
+      long waitedMs =
+          detector.observe(
+              lag,
+              nowMs,
+              isCompacted ? Math.min(stalledAfterMs, COMPACTED_CHECK_MS) : stalledAfterMs,
+              (from, until) ->
+                  contentLookup.apply(
+                      new Range(view.topicOf(partition), partition.partition(), from, until)));
+      return waitedMs > stalledAfterMs ? waitedMs : 0;
+    }
+
+    /**
+     * Returns whether a consumer runs, or has joined during the stall and left without progress. A
+     * consumer that was stopped on purpose had joined before the stall began.
+     */
+    private boolean hasConsumerWithin(long stalledMs) {
+      return !group.members().isEmpty()
+          || (group.sinceJoinMs() > 0 && group.sinceJoinMs() < stalledMs);
+    }
   }
 }

@@ -1,5 +1,6 @@
 package io.tidemark.management.internal.status;
 
+import com.fasterxml.jackson.annotation.JsonProperty;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.PartitionState;
@@ -33,6 +34,15 @@ public record MachineSummary(
     Map<Integer, Long> leaders,
     int loaded,
     int replicas) {
+
+  /**
+   * Returns whether the totals are only lower bounds, because a partition's leader has not
+   * reported.
+   */
+  @JsonProperty(access = JsonProperty.Access.READ_ONLY)
+  public boolean partial() {
+    return led < partitions;
+  }
 
   /** Returns the totals of every state machine type, sorted by the type's name. */
   public static List<MachineSummary> of(ClusterView view) {
@@ -94,7 +104,7 @@ public record MachineSummary(
         leaders.size(),
         partitions.size(),
         partitions.stream()
-            .map(it -> view.image().requirePartition(it).leader())
+            .map(it -> view.partitionState(it).leader())
             .filter(leader -> leader >= 0)
             .collect(Collectors.groupingBy(node -> node, TreeMap::new, Collectors.counting())),
         (int) replicas.stream().filter(MachineReplicaReport::loaded).count(),

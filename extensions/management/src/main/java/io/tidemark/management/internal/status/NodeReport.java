@@ -5,6 +5,7 @@ import io.tidemark.internal.clock.ClockSkew;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
 import io.tidemark.internal.supervision.BackgroundFailures;
+import io.tidemark.internal.version.SinceFeatureLevel;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  *     of the other nodes that are in service, so that the node might not find its cluster again
  *     after losing its disk
  * @param deadMembers the {@code host:port} of each dead member that Akka still lists on this node
+ * @param coordinatorPartitions the partitions of the groups topic that {@code groups} covers; null
+ *     if the node's version does not say
+ * @param dashboard the URL of the node's dashboard; null if it serves none
  */
 public record NodeReport(
     long uptimeMs,
@@ -34,7 +38,9 @@ public record NodeReport(
     List<BackgroundFailures.Failure> failures,
     Set<PartitionId> loaded,
     boolean hasOutdatedVoters,
-    List<String> deadMembers) {
+    List<String> deadMembers,
+    @SinceFeatureLevel(value = 2, ignorable = true) @Nullable List<Integer> coordinatorPartitions,
+    @SinceFeatureLevel(value = 2, ignorable = true) @Nullable String dashboard) {
   /**
    * The state of the disk that holds the node's data directory.
    *

@@ -15,6 +15,7 @@ import java.util.Optional;
  * replica's offsets and leader epochs, which reveals where a replica lags or has diverged.
  *
  * @param leader the ID of the leader's node, or −1 if there is no leader
+ * @param stale whether the leader and the ISR may be old; see {@link ClusterView#isStale}
  * @param events recent elections, ISR changes and truncations, newest first
  */
 public record PartitionReport(
@@ -22,6 +23,7 @@ public record PartitionReport(
     int partition,
     int leader,
     int leaderEpoch,
+    boolean stale,
     List<Replica> replicas,
     List<ClusterHistoryEvent> events) {
   /**
@@ -83,7 +85,13 @@ public record PartitionReport(
     }
     events.sort(Comparator.comparingLong(ClusterHistoryEvent::timeMs).reversed());
     return new PartitionReport(
-        row.topic(), row.partition(), row.leader(), row.epoch(), replicas, List.copyOf(events));
+        row.topic(),
+        row.partition(),
+        row.leader(),
+        row.epoch(),
+        row.stale(),
+        replicas,
+        List.copyOf(events));
   }
 
   /**

@@ -17,9 +17,10 @@ import java.util.function.Predicate;
  *
  * @param leader the ID of the leader's node, or −1 if there is no leader
  * @param epoch the leader epoch
+ * @param stale whether the leader and the ISR may be old; see {@link ClusterView#isStale}
  */
 public record PartitionRow(
-    String topic, int partition, int leader, int epoch, List<Replica> replicas) {
+    String topic, int partition, int leader, int epoch, boolean stale, List<Replica> replicas) {
   private static final int OFFLINE = 0;
   private static final int UNDER_REPLICATED = 1;
   private static final int IN_SYNC = 2;
@@ -44,21 +45,20 @@ public record PartitionRow(
    * Returns the partitions of the matching topics, starting with those that have no leader,
    * followed by the under-replicated ones.
    */
-  public static List<PartitionId> listWorstFirst(
-      MetadataImage image, Predicate<String> topicFilter) {
+  public static List<PartitionId> listWorstFirst(ClusterView view, Predicate<String> topicFilter) {
+    MetadataImage image = view.image();
     List<List<PartitionId>> partitionsByRank =
         List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     image.topicsByName().keySet().stream()
         .filter(topicFilter)
         .sorted(Comparator.comparing(TopicName::isInternal))
         .flatMap(it -> image.partitionsOf(it).stream())
-        .forEach(it -> partitionsByRank.get(rankOf(image.requirePartition(it))).add(it));
+        .forEach(it -> partitionsByRank.get(rankOf(view.partitionState(it))).add(it));
     return partitionsByRank.stream().flatMap(List::stream).toList();
   }
 
   public static boolean isInternalAndInSync(ClusterView view, PartitionId id) {
-    return TopicName.isInternal(view.topicOf(id))
-        && rankOf(view.image().requirePartition(id)) == IN_SYNC;
+    return TopicName.isInternal(view.topicOf(id)) && rankOf(view.partitionState(id)) == IN_SYNC;
   }
 
   /**
@@ -73,7 +73,7 @@ public record PartitionRow(
   }
 
   public static PartitionRow of(ClusterView view, PartitionId id) {
-    PartitionState state = view.image().requirePartition(id);
+    PartitionState state = view.partitionState(id);
     List<Replica> replicas = new ArrayList<>();
     for (int node : new TreeSet<>(state.replicas())) {
       ReplicaStatus log = view.replica(id, node);
@@ -89,6 +89,11 @@ public record PartitionRow(
               view.lag(id, node)));
     }
     return new PartitionRow(
-        view.topicOf(id), id.partition(), state.leader(), state.leaderEpoch(), replicas);
+        view.topicOf(id),
+        id.partition(),
+        state.leader(),
+        state.leaderEpoch(),
+        view.isStale(),
+        replicas);
   }
 }

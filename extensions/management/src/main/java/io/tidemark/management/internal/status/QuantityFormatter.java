@@ -15,6 +15,14 @@ import java.util.stream.Collectors;
 public final class QuantityFormatter {
   private QuantityFormatter() {}
 
+  /** Formats a figure as its digits, or as "unknown". */
+  public static String figure(Figure figure) {
+    return switch (figure) {
+      case Figure.Known(long value) -> Long.toString(value);
+      case Figure.Unknown _ -> "unknown";
+    };
+  }
+
   /** Formats a number with its noun, such as "1 node" or "3,000 partitions". */
   public static String count(long number, String noun) {
     return String.format(Locale.ROOT, "%,d %s%s", number, noun, number == 1 ? "" : "s");

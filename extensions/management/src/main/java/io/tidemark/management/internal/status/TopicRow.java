@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param replicas the highest replica count of any partition, without replicas that a reassignment
  *     is adding
- * @param bytes the size on disk, counting one replica per partition, or -1 if no replica of some
- *     partition has reported
+ * @param bytes the size on disk, counting one replica per partition, or -1 if the leader of some
+ *     partition has not reported
  * @param offsets the distance from the start offset to the high watermark, summed over all
  *     partitions, or -1 if unknown
  * @param settings null if the caller may not see the topic's configuration
@@ -57,8 +57,9 @@ public record TopicRow(
 
   public static TopicRow of(ClusterView view, String name, boolean withSettings) {
     List<PartitionId> partitions = view.image().partitionsOf(name);
-    List<ReplicaStatus> logs = partitions.stream().map(view::mostAdvancedReplica).toList();
-    boolean areAllReported = logs.stream().allMatch(it -> it.highWatermark() >= 0);
+    List<ReplicaStatus> logs =
+        partitions.stream().flatMap(it -> view.leaderLog(it).stream()).toList();
+    boolean areAllReported = logs.size() == partitions.size();
     return new TopicRow(
         name,
         TopicName.isInternal(name),

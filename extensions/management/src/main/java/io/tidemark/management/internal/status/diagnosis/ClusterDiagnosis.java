@@ -21,23 +21,18 @@ import java.util.Locale;
  * Produces the list of problems and the one-line summary that the dashboard and {@code tidemark
  * status} show, so that operators need not interpret raw metrics.
  *
- * <p>It checks the controller quorum, partitions, backups and consumer groups, and adds the
- * findings of the other diagnosis classes. Likely causes, such as a failed disk, are sorted before
- * their effects, such as offline partitions.
+ * <p>It checks the controller quorum, partitions and backups, and adds the findings of the other
+ * diagnosis classes. Likely causes, such as a failed disk, are sorted before their effects, such as
+ * offline partitions.
  */
 final class ClusterDiagnosis {
-  /**
-   * Limits the stalled consumer groups that are reported, so that they do not bury other problems.
-   */
-  private static final int MAX_GROUPS = 5;
 
   private ClusterDiagnosis() {}
 
   /**
    * Runs all checks, and returns the cluster's problems with likely causes before their effects.
    */
-  static List<Problem> findProblems(
-      ClusterView view, ClusterHealth counts, List<GroupLag> stalledGroups) {
+  static List<Problem> findProblems(ClusterView view, ClusterHealth counts, List<GroupLag> groups) {
     List<Problem> problems = new ArrayList<>();
     view.image()
         .brokers()
@@ -63,12 +58,7 @@ final class ClusterDiagnosis {
               "Writes with acks = all fail in %s with too few replicas in sync.",
               QuantityFormatter.count(counts.underMinIsr() - counts.offline(), "partition")));
     }
-    stalledGroups.stream()
-        .sorted(
-            Comparator.comparing((GroupLag it) -> it.members().isEmpty())
-                .thenComparingLong(it -> -it.lag()))
-        .limit(MAX_GROUPS)
-        .forEach(it -> problems.add(describeStalledGroup(it)));
+    problems.addAll(GroupDiagnosis.findProblems(view, groups));
     problems.sort(Comparator.comparing(Problem::kind));
     return problems;
   }
@@ -147,7 +137,7 @@ final class ClusterDiagnosis {
    * vote.
    */
   private static void checkQuorum(ClusterView view, List<Problem> problems) {
-    if (view.controller() < 0) {
+    if (view.isStale()) {
       problems.add(
           Kind.NO_CONTROLLER.of(
               "Node %s knows no controller. Leaders cannot move, and this view may be out of date.",
@@ -182,27 +172,6 @@ final class ClusterDiagnosis {
             });
   }
 
-  private static Problem describeStalledGroup(GroupLag group) {
-    String lag = QuantityFormatter.count(group.lag(), "record");
-    String time = QuantityFormatter.duration(group.stalledMs());
-    if (group.members().isEmpty()) {
-      return Kind.GROUP_EMPTY.of(
-          "Group '%s' has no members, and has not moved for %s. Its lag is %s.",
-          group.id(), time, lag);
-    }
-    GroupLag.Position worst =
-        Collections.max(group.partitions(), Comparator.comparingLong(GroupLag.Position::stalledMs));
-    return Kind.GROUP_STALLED.of(
-        "Group '%s' has not moved for %s in partition %s of topic '%s', %s. It has %s, and a lag of %s.",
-        group.id(),
-        time,
-        worst.partition(),
-        worst.topic(),
-        worst.committed() < 0 ? "where it has never committed" : "at offset " + worst.committed(),
-        QuantityFormatter.count(group.members().size(), "member"),
-        lag);
-  }
-
   /**
    * Returns the status's headline, such as "Node 2 is down. 3 of 12 partitions are
    * under-replicated".
@@ -213,7 +182,7 @@ final class ClusterDiagnosis {
     List<String> sentences = new ArrayList<>();
     addNodeSentence(view.nodesInState(State.DOWN), "down", sentences);
     addNodeSentence(view.nodesInState(State.UNREACHABLE), "unreachable", sentences);
-    if (view.controller() < 0) {
+    if (view.isStale()) {
       sentences.add("Node %s knows no controller".formatted(view.self()));
     } else if (counts.offline() > 0) {
       sentences.add(formatPartitionShare(counts.offline(), counts, "has", "have") + " no leader");

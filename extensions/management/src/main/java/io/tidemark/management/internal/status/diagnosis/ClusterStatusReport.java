@@ -10,6 +10,7 @@ import io.tidemark.management.internal.status.ClusterHistory;
 import io.tidemark.management.internal.status.ClusterHistoryEvent;
 import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.EntityFailoverEvent;
+import io.tidemark.management.internal.status.Figure;
 import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeReport;
@@ -25,6 +26,9 @@ import org.jspecify.annotations.Nullable;
  *     INFO}. A cluster that would not survive the loss of one node has such a problem, and is
  *     therefore not healthy
  * @param reportedBy the ID of the reporting node
+ * @param stale whether all that comes from the metadata, such as leaders and backups, may be old
+ * @param unavailableCoordinators the number of partitions of the groups topic whose groups are
+ *     unknown
  * @param records the sum of all high watermarks in the application's topics, and in those of its
  *     entities and state machines
  * @param featureLevel the cluster-wide version of the stored and wire formats, or 0 while a new
@@ -38,8 +42,10 @@ public record ClusterStatusReport(
     String summary,
     List<Problem> problems,
     int reportedBy,
-    ClusterHealth counts,
-    long records,
+    boolean stale,
+    int unavailableCoordinators,
+    Counts counts,
+    Figure records,
     int featureLevel,
     int commonLevel,
     List<Node> nodes,
@@ -47,6 +53,28 @@ public record ClusterStatusReport(
     @Nullable LastBackup backup,
     List<EntityFailoverEvent> failovers,
     List<MachineSummary> machines) {
+  /**
+   * The figures of {@link ClusterHealth}. Only a controller records failures, so those that count
+   * failures are unknown while the status is stale.
+   */
+  public record Counts(
+      long brokers,
+      Figure fenced,
+      long partitions,
+      Figure offline,
+      Figure underReplicated,
+      Figure underMinIsr) {
+    static Counts of(ClusterHealth health, boolean isStale) {
+      return new Counts(
+          health.brokers(),
+          unknownIf(isStale, health.fenced()),
+          health.partitions(),
+          unknownIf(isStale, health.offline()),
+          unknownIf(isStale, health.underReplicated()),
+          unknownIf(isStale, health.underMinIsr()));
+    }
+  }
+
   /**
    * When the cluster last completed a backup.
    *
@@ -61,9 +89,13 @@ public record ClusterStatusReport(
    * One row of the table of nodes.
    *
    * @param drained whether the node was asked to drain, and has no replicas and no vote left
-   * @param inSync how many of its replicas are in sync, leaders included
+   * @param leaders how many partitions it leads; unknown if it is unreachable while the status is
+   *     stale
+   * @param inSync how many of its replicas are in sync, leaders included; unknown like {@code
+   *     leaders}
    * @param maxLevel the highest feature level that its version supports
    * @param disk null when the node does not respond
+   * @param dashboard the URL of its dashboard; null if it serves none or does not respond
    */
   public record Node(
       int id,
@@ -75,36 +107,38 @@ public record ClusterStatusReport(
       boolean drained,
       boolean controller,
       boolean voter,
-      long leaders,
-      long inSync,
+      Figure leaders,
+      Figure inSync,
       long replicas,
-      NodeReport.@Nullable Disk disk) {}
+      NodeReport.@Nullable Disk disk,
+      @Nullable String dashboard) {}
 
-  /**
-   * Diagnoses the cluster's problems, and assembles its status.
-   *
-   * @param stalledGroups the consumer groups that have unread records but have not committed for
-   *     too long
-   */
+  /** Diagnoses the cluster's problems, and assembles its status. */
   public static ClusterStatusReport of(
       ClusterView view,
-      List<GroupLag> stalledGroups,
+      List<GroupLag> groups,
       ClusterHistory history,
       List<EntityFailoverEvent> failovers) {
     ClusterHealth counts = ClusterHealth.of(view.image());
-    List<Problem> problems = ClusterDiagnosis.findProblems(view, counts, stalledGroups);
+    List<Problem> problems = ClusterDiagnosis.findProblems(view, counts, groups);
     long seriousProblems = problems.stream().filter(it -> it.severity() != Severity.INFO).count();
-    long records =
+    Figure records =
         view.image().partitions().keySet().stream()
             .filter(it -> !TopicName.INTERNAL.contains(view.topicOf(it)))
-            .mapToLong(it -> Math.max(0, view.mostAdvancedReplica(it).highWatermark()))
-            .sum();
+            .map(
+                it ->
+                    view.leaderLog(it)
+                        .map(log -> Figure.of(log.highWatermark()))
+                        .orElse(Figure.UNKNOWN))
+            .reduce(Figure.of(0), Figure::plus);
     return new ClusterStatusReport(
         seriousProblems == 0 && counts.underReplicated() == 0,
         ClusterDiagnosis.summarize(view, counts, seriousProblems),
         problems,
         view.self(),
-        counts,
+        view.isStale(),
+        view.countUnavailableCoordinators(),
+        Counts.of(counts, view.isStale()),
         records,
         view.image().features().level().number(),
         view.image().features().commonLevel(),
@@ -124,6 +158,8 @@ public record ClusterStatusReport(
         summary,
         problems.stream().map(Problem::withoutApplicationData).toList(),
         reportedBy,
+        stale,
+        unavailableCoordinators,
         counts,
         records,
         featureLevel,
@@ -147,7 +183,9 @@ public record ClusterStatusReport(
     int id = broker.id();
     NodeReport report = view.peer(id).report();
     List<PartitionState> states =
-        view.image().partitionsOn(id).stream().map(view.image()::requirePartition).toList();
+        view.image().partitionsOn(id).stream().map(view::partitionState).toList();
+    boolean isUnknown =
+        view.isStale() && report == null && view.stateOf(broker) != ClusterView.State.DOWN;
     return new Node(
         id,
         broker.address(),
@@ -156,11 +194,16 @@ public record ClusterStatusReport(
         view.stateOf(broker),
         view.image().nodes().stateOf(id).mode(),
         view.image().nodes().stateOf(id).mode() == NodeState.Mode.DRAINING && view.mayStop(id),
-        view.controller() == id,
+        view.controller() == id && !view.isStale(),
         view.isVoter(id),
-        states.stream().filter(it -> it.leader() == id).count(),
-        states.stream().filter(it -> it.isr().contains(id)).count(),
+        unknownIf(isUnknown, states.stream().filter(it -> it.leader() == id).count()),
+        unknownIf(isUnknown, states.stream().filter(it -> it.isr().contains(id)).count()),
         states.size(),
-        report == null ? null : report.disk());
+        report == null ? null : report.disk(),
+        report == null ? null : report.dashboard());
+  }
+
+  private static Figure unknownIf(boolean isUnknown, long value) {
+    return isUnknown ? Figure.UNKNOWN : Figure.of(value);
   }
 }

@@ -82,7 +82,7 @@ final class NodeDiagnosis {
       problems.add(Kind.NODE_FENCED.of("Node %s has registered, and is not in service yet.", id));
     } else if (state == ClusterView.State.UNREACHABLE) {
       String reason;
-      if (broker.fenced() || view.controller() < 0) {
+      if (broker.fenced() || view.isStale()) {
         reason =
             "Its process was not seen to exit: there is a network partition, or its host hangs or is off."
                 + describeRemainingVoters();

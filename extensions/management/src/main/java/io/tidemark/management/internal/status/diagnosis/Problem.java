@@ -155,6 +155,15 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
     GROUP_STALLED(
         Severity.WARNING,
         "Read the consumer's log, and look at that record. The consumer hangs, fails on the record, or does not commit."),
+    GROUP_OFFSET_BEYOND_END(
+        Severity.WARNING,
+        "The log has lost records, or the offset was set too high. Reset the group to an offset in the log, or it may skip records."),
+    GROUP_LAG_UNKNOWN(
+        Severity.WARNING,
+        "This is usual for some seconds while leaders move. If it lasts, resolve the problems of nodes and partitions first."),
+    GROUP_MISSED_RECORDS(
+        Severity.INFO,
+        "If the group needs every record, raise the topic's retention. Delete the group if it is no longer needed."),
     GROUP_EMPTY(Severity.INFO, "Start its consumers, unless the group is no longer needed."),
     DRAINED_NODE_RUNS(
         Severity.WARNING,

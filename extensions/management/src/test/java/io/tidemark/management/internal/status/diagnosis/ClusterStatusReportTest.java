@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.tidemark.common.GroupState;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.clock.ClockSkew;
 import io.tidemark.internal.format.Voter;
@@ -17,9 +16,6 @@ import io.tidemark.internal.partition.ArchiveStatus;
 import io.tidemark.internal.partition.ReplicaStatus;
 import io.tidemark.internal.partition.compaction.CompactionStatus;
 import io.tidemark.internal.protocol.PartitionId;
-import io.tidemark.internal.protocol.group.CommittedOffset;
-import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
-import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
 import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.DeclaredRetention;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
@@ -36,8 +32,6 @@ import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
 import io.tidemark.management.internal.status.ClusterHistory;
 import io.tidemark.management.internal.status.ClusterHistoryEvent;
 import io.tidemark.management.internal.status.ClusterView;
-import io.tidemark.management.internal.status.GroupLag;
-import io.tidemark.management.internal.status.GroupLagTracker;
 import io.tidemark.management.internal.status.MachineReplicaReport;
 import io.tidemark.management.internal.status.MachineSummary;
 import io.tidemark.management.internal.status.NodeObservation;
@@ -91,9 +85,7 @@ class ClusterStatusReportTest {
   private final Map<Integer, NodeObservation> peers = new TreeMap<>();
   private final List<Voter> voters = new ArrayList<>();
   private final List<BackgroundFailures.Failure> failures = new ArrayList<>();
-  private final List<ListedGroup> groups = new ArrayList<>();
-  private GroupLagTracker.Content unread = GroupLagTracker.Content.RECORDS;
-  private final GroupLagTracker progress = new GroupLagTracker(60_000, range -> unread);
+
   private MetadataImage image = MetadataImage.EMPTY;
 
   /** What the next reports of state machine replicas say about their threads. */
@@ -101,7 +93,6 @@ class ClusterStatusReportTest {
 
   private boolean startedWithoutSample;
 
-  private List<GroupLag> stalled = List.of();
   private int controller = 1;
   private Set<PartitionId> loaded = Set.of();
   private boolean hasOutdatedVoters;
@@ -146,14 +137,16 @@ class ClusterStatusReportTest {
                 600_000,
                 broker,
                 disk,
-                id == 1 ? groups : List.of(),
+                List.of(),
                 List.of(silent),
                 List.of(),
                 ClockSkew.NONE,
                 List.copyOf(failures),
                 loaded,
                 hasOutdatedVoters,
-                deadMembers),
+                deadMembers,
+                /* coordinatorPartitions= */ null,
+                /* dashboard= */ null),
             0));
   }
 
@@ -162,7 +155,7 @@ class ClusterStatusReportTest {
   }
 
   private ClusterStatusReport status() {
-    return ClusterStatusReport.of(view(), stalled, new ClusterHistory(), List.of());
+    return ClusterStatusReport.of(view(), List.of(), new ClusterHistory(), List.of());
   }
 
   @Test
@@ -419,7 +412,9 @@ class ClusterStatusReportTest {
                 List.copyOf(failures),
                 loaded,
                 hasOutdatedVoters,
-                deadMembers),
+                deadMembers,
+                /* coordinatorPartitions= */ null,
+                /* dashboard= */ null),
             0));
   }
 
@@ -611,34 +606,11 @@ class ClusterStatusReportTest {
                 List.of(),
                 loaded,
                 false,
-                deadMembers),
+                deadMembers,
+                /* coordinatorPartitions= */ null,
+                /* dashboard= */ null),
             0));
     assertOnly(Kind.CLOCK_SKEW, "node 1 is 5 min ahead");
-  }
-
-  private GroupLag groupAt(long offset, long nowMs) {
-    groups.clear();
-    groups.add(
-        new ListedGroup(
-            "billing",
-            List.of(new ListedMember("a", List.of(ORDERS))),
-            offset < 0 ? List.of() : List.of(new CommittedOffset(ORDERS, offset, 0)),
-            GroupState.STABLE,
-            "consumer",
-            0));
-    return progress.update(view(), nowMs).get(0);
-  }
-
-  @Test
-  void a_group_stalls_only_while_it_has_lag_and_commits_nothing() {
-    assertEquals(0, groupAt(-1, 0).lag());
-    groupAt(40, 0);
-    stalled = List.of(groupAt(40, 90_000));
-    assertOnly(Kind.GROUP_STALLED, "for 90 s in partition 0 of topic 'orders', at offset 40");
-    assertEquals(0, groupAt(41, 100_000).stalledMs());
-    groupAt(100, 110_000);
-    reportNode(1, HEALTHY_DISK, replicaEndingAt(ORDERS, 101));
-    assertEquals(0, groupAt(100, 900_000).stalledMs());
   }
 
   @Test
@@ -657,27 +629,6 @@ class ClusterStatusReportTest {
             "Node 2 became the leader of 1,000 partitions",
             "Node 1 left the in-sync replicas of 1,000 partitions"),
         history.events(view(), List.of()).stream().map(ClusterHistoryEvent::text).toList());
-  }
-
-  @Test
-  void transaction_markers_do_not_stall_a_group() {
-    unread = GroupLagTracker.Content.NOTHING;
-    groupAt(99, 0);
-    assertEquals(0, groupAt(99, 90_000).stalledMs());
-  }
-
-  @Test
-  void group_lag_excludes_offsets_without_records_but_includes_later_records() {
-    unread = GroupLagTracker.Content.OPEN_TRANSACTION;
-    groupAt(90, 0);
-    assertEquals(10, groupAt(90, 90_000).lag());
-    unread = GroupLagTracker.Content.NOTHING;
-    assertEquals(0, groupAt(90, 180_000).lag());
-    unread = GroupLagTracker.Content.RECORDS;
-    assertEquals(0, groupAt(90, 270_000).lag());
-    reportNode(1, HEALTHY_DISK, replicaEndingAt(ORDERS, 101));
-    assertEquals(1, groupAt(90, 280_000).lag());
-    assertEquals(70_000, groupAt(90, 350_000).stalledMs());
   }
 
   @Test
@@ -707,7 +658,9 @@ class ClusterStatusReportTest {
                 List.copyOf(failures),
                 loaded,
                 hasOutdatedVoters,
-                deadMembers),
+                deadMembers,
+                /* coordinatorPartitions= */ null,
+                /* dashboard= */ null),
             4_000));
     assertEquals(
         List.of(new ClusterHistoryEvent(5_000, Severity.WARNING, "Log a.seg on node 3 is damaged")),

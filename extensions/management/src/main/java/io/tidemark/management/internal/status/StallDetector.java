@@ -1,0 +1,111 @@
+package io.tidemark.management.internal.status;
+
+import io.tidemark.internal.protocol.group.PartitionLag;
+import java.util.function.BiFunction;
+
+/**
+ * Watches one committed offset of a consumer group, and measures how long records have been waiting
+ * behind it. Lag alone does not distinguish a busy consumer from a stuck one. A commit of another
+ * offset replaces the detector.
+ *
+ * <p>It reports a stall only after it has seen that the waiting offsets contain real records, and
+ * not only transaction markers or gaps left by compaction.
+ */
+final class StallDetector {
+  /**
+   * The coordinator and the leader report at different times, so a fresh commit can seem to be
+   * outside the log. This is longer than a report may take.
+   */
+  private static final long REPORT_DELAY_MS = 4_000;
+
+  private final long committed;
+  private final long firstSeenMs;
+
+  /** The offsets from the committed one up to this one are known to contain no record. */
+  private long emptyUntil;
+
+  /** Whether offsets have been waiting since {@link #waitingSinceMs}. */
+  private boolean isWaiting;
+
+  private long waitingSinceMs;
+
+  /** The high watermark at {@link #waitingSinceMs}. */
+  private long waitingUntilOffset;
+
+  StallDetector(long committed, long nowMs) {
+    this.committed = committed;
+    this.firstSeenMs = nowMs;
+  }
+
+  long committed() {
+    return committed;
+  }
+
+  /** Compares the offset with a log, whose report may be older than the commit. */
+  PartitionLag compareWith(long startOffset, long highWatermark, long nowMs) {
+    boolean isFresh = nowMs - firstSeenMs < REPORT_DELAY_MS;
+    return new PartitionLag(
+        isFresh ? Math.min(committed, highWatermark) : committed, startOffset, highWatermark);
+  }
+
+  /** Returns false if all unread offsets are known to contain no record. */
+  boolean mayHaveRecords(PartitionLag lag) {
+    return emptyUntil < lag.highWatermark();
+  }
+
+  /** Returns whether offsets were deleted unread, unless they are known to have had no record. */
+  boolean hasMissedRecords(PartitionLag lag) {
+    return lag.isBelowStart() && emptyUntil < lag.startOffset();
+  }
+
+  /** Stops the measurement, because no consumer is expected to move this offset. */
+  void reset() {
+    isWaiting = false;
+  }
+
+  /**
+   * Records an observation, and returns how long real records have been waiting. It returns 0 until
+   * the log has been checked for them.
+   *
+   * @param checkAfterMs how long offsets must wait before the log is checked
+   * @param contentLookup finds out what lies between two offsets
+   */
+  long observe(
+      PartitionLag lag,
+      long nowMs,
+      long checkAfterMs,
+      BiFunction<Long, Long, GroupLagTracker.Content> contentLookup) {
+    if (!isWaiting || lag.lag(mayHaveRecords(lag)) == 0) {
+      restart(lag, nowMs);
+      return 0;
+    }
+    long waitedMs = nowMs - waitingSinceMs;
+    if (waitedMs <= checkAfterMs) {
+      return 0;
+    }
+    // The range must not follow the log's start: with each new range, a stalled group would look
+    // healthy until the lookup has completed.
+    return switch (contentLookup.apply(Math.max(committed, emptyUntil), waitingUntilOffset)) {
+      case RECORDS -> waitedMs;
+      case UNKNOWN -> 0;
+      case OPEN_TRANSACTION -> {
+        restart(lag, nowMs);
+        yield 0;
+      }
+      case NOTHING -> {
+        // If the offsets were deleted meanwhile, the lookup says nothing about what they contained.
+        if (!hasMissedRecords(lag) || lag.startOffset() < waitingUntilOffset) {
+          emptyUntil = Math.max(emptyUntil, waitingUntilOffset);
+        }
+        restart(lag, nowMs);
+        yield 0;
+      }
+    };
+  }
+
+  private void restart(PartitionLag lag, long nowMs) {
+    isWaiting = lag.lag(mayHaveRecords(lag)) > 0;
+    waitingSinceMs = nowMs;
+    waitingUntilOffset = lag.highWatermark();
+  }
+}

@@ -1,0 +1,129 @@
+package io.tidemark.management.internal.status.diagnosis;
+
+import io.tidemark.management.internal.status.ClusterView;
+import io.tidemark.management.internal.status.Figure;
+import io.tidemark.management.internal.status.GroupLag;
+import io.tidemark.management.internal.status.GroupLag.Position;
+import io.tidemark.management.internal.status.GroupLag.State;
+import io.tidemark.management.internal.status.QuantityFormatter;
+import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.function.BiFunction;
+
+/**
+ * Finds the problems of consumer groups for the dashboard and {@code tidemark status}: groups that
+ * make no progress, offsets outside the log, and lag that is unknown.
+ */
+final class GroupDiagnosis {
+  /** Limits the groups that are named for each kind, so that they do not bury other problems. */
+  private static final int MAX_GROUPS = 5;
+
+  private final List<GroupLag> groups;
+  private final List<Problem> problems = new ArrayList<>();
+
+  private GroupDiagnosis(List<GroupLag> groups) {
+    this.groups = groups;
+  }
+
+  static List<Problem> findProblems(ClusterView view, List<GroupLag> groups) {
+    GroupDiagnosis diagnosis = new GroupDiagnosis(groups);
+    diagnosis.report(State.STALLED, Kind.GROUP_STALLED, GroupDiagnosis::describeStall);
+    diagnosis.report(State.BEYOND_END, Kind.GROUP_OFFSET_BEYOND_END, GroupDiagnosis::describeEnd);
+    diagnosis.report(State.BELOW_START, Kind.GROUP_MISSED_RECORDS, GroupDiagnosis::describeStart);
+    diagnosis.report(State.STOPPED, Kind.GROUP_EMPTY, GroupDiagnosis::describeStop);
+    diagnosis.checkUnknownLag(view.countUnavailableCoordinators());
+    return diagnosis.problems;
+  }
+
+  /** Adds a problem for each of the groups in this state that lag most, and counts the others. */
+  private void report(State state, Kind kind, BiFunction<GroupLag, Position, String> describe) {
+    List<GroupLag> affected =
+        groups.stream()
+            .filter(it -> it.state() == state)
+            .sorted(Comparator.comparing(GroupLag::lag, Figure.WORST_FIRST))
+            .toList();
+    int named = Math.min(MAX_GROUPS, affected.size());
+    for (int i = 0; i < named; i++) {
+      GroupLag group = affected.get(i);
+      Position worst =
+          group.partitions().stream()
+              .filter(it -> it.state() == state)
+              .max(Comparator.comparingLong(Position::stalledMs))
+              .orElseThrow();
+      String others =
+          i == named - 1 && named < affected.size()
+              ? " The same applies to %s."
+                  .formatted(QuantityFormatter.count(affected.size() - named, "more group"))
+              : "";
+      problems.add(kind.of("Group '%s' %s%s", group.id(), describe.apply(group, worst), others));
+    }
+  }
+
+  private static String describeStall(GroupLag group, Position position) {
+    return "has not moved for %s in %s, %s. %s, and a lag of %s."
+        .formatted(
+            QuantityFormatter.duration(position.stalledMs()),
+            partitionOf(position),
+            position.committed() < 0
+                ? "where it has never committed"
+                : "at offset " + position.committed(),
+            group.members().isEmpty()
+                ? "It has a consumer that joins and leaves again"
+                : "It has " + QuantityFormatter.count(group.members().size(), "member"),
+            lagOf(group));
+  }
+
+  private static String describeStop(GroupLag group, Position position) {
+    return "has no members, and has not moved for %s. Its lag is %s."
+        .formatted(QuantityFormatter.duration(position.stalledMs()), lagOf(group));
+  }
+
+  private static String describeEnd(GroupLag group, Position position) {
+    return "has committed offset %s in %s, but the log ends at %s."
+        .formatted(
+            position.committed(),
+            partitionOf(position),
+            QuantityFormatter.figure(position.highWatermark()));
+  }
+
+  private static String describeStart(GroupLag group, Position position) {
+    return "is at offset %s in %s, but the records before offset %s have been deleted. Its lag is %s."
+        .formatted(
+            position.committed(),
+            partitionOf(position),
+            QuantityFormatter.figure(position.startOffset()),
+            lagOf(group));
+  }
+
+  private static String partitionOf(Position position) {
+    return "partition %s of topic '%s'".formatted(position.partition(), position.topic());
+  }
+
+  private static String lagOf(GroupLag group) {
+    return (group.lag() instanceof Figure.Known ? "" : "at least ")
+        + QuantityFormatter.count(group.minLag(), "record");
+  }
+
+  private void checkUnknownLag(int unavailableCoordinators) {
+    if (unavailableCoordinators > 0) {
+      problems.add(
+          Kind.GROUP_LAG_UNKNOWN.of(
+              "No coordinator answers for %s of the groups topic. The lag of the groups there is unknown, and the list of groups may be incomplete.",
+              QuantityFormatter.count(unavailableCoordinators, "partition")));
+    }
+    List<GroupLag> withoutLeader =
+        groups.stream()
+            .filter(it -> it.coordinator() != GroupLag.NO_COORDINATOR)
+            .filter(it -> it.lag() instanceof Figure.Unknown)
+            .toList();
+    if (!withoutLeader.isEmpty()) {
+      problems.add(
+          Kind.GROUP_LAG_UNKNOWN.of(
+              "The lag of %s, such as '%s', is unknown, because a partition has no leader that answers.",
+              QuantityFormatter.count(withoutLeader.size(), "group"),
+              withoutLeader.getFirst().id()));
+    }
+  }
+}
