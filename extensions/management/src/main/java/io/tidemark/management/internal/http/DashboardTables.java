@@ -5,6 +5,7 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.protocol.RequiredPermission;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.management.internal.monitor.ClusterMonitor.Snapshot;
+import io.tidemark.management.internal.status.Figure;
 import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.PartitionRow;
 import io.tidemark.management.internal.status.TopicRow;
@@ -32,7 +33,14 @@ final class DashboardTables {
    */
   record Page<T>(int total, int from, int pageRows, int foldable, List<T> rows) {}
 
-  record GroupRow(String id, int coordinator, int members, long lag, long stalledMs) {}
+  record GroupRow(
+      String id,
+      int coordinator,
+      int members,
+      Figure lag,
+      long minLag,
+      long stalledMs,
+      GroupLag.State state) {}
 
   private DashboardTables() {}
 
@@ -69,7 +77,7 @@ final class DashboardTables {
   static Page<PartitionRow> listPartitions(ApiRequest apiRequest, Snapshot snapshot) {
     return paginate(
         apiRequest,
-        PartitionRow.listWorstFirst(snapshot.view().image(), it -> isTopicVisible(apiRequest, it)),
+        PartitionRow.listWorstFirst(snapshot.view(), it -> isTopicVisible(apiRequest, it)),
         partition -> PartitionRow.isInternalAndInSync(snapshot.view(), partition),
         partition -> PartitionRow.of(snapshot.view(), partition));
   }
@@ -94,7 +102,9 @@ final class DashboardTables {
                 group.coordinator(),
                 group.members().size(),
                 group.lag(),
-                group.stalledMs()));
+                group.minLag(),
+                group.stalledMs(),
+                group.state()));
   }
 
   /**
