@@ -36,9 +36,13 @@ final class DashboardPage {
               "changes.js",
               "components.js",
               "dom.js",
+              "entity.js",
               "format.js",
               "machine.js",
               "main.js",
+              "node-card.js",
+              "other-dashboards.js",
+              "paged-table.js",
               "partition.js",
               "permissions.js",
               "record-bytes.js",
@@ -47,6 +51,8 @@ final class DashboardPage {
               "records.js",
               "status.js",
               "tables.js",
+              "topic.js",
+              "view.js",
               "views.js")
           .collect(Collectors.toUnmodifiableMap(fileName -> fileName, DashboardPage::loadScript));
 

@@ -1,10 +1,11 @@
 // Carries out the changes that an operator requests, such as draining a node or discarding a timer.
-// Risky changes need a confirmation, and the outcome appears below the cluster's status.
+// Risky changes need a confirmation, and the outcome appears below the cluster's status, or at the
+// top of the screen if the page is scrolled.
 
-import {ApiError, request} from './api.js';
+import {ApiError, NoAnswerError, request} from './api.js';
 import {byId, render} from './dom.js';
 import {formatDateTime} from './format.js';
-import {currentView, reloadView, renderError} from './views.js';
+import {currentView, reloadView, renderError} from './view.js';
 
 const BACKUP_POLL_INTERVAL_MS = 500;
 const BACKUP_TIMEOUT_MS = 10 * 60 * 1000;
@@ -28,9 +29,18 @@ export function installChangeHandlers() {
   });
   byId('level').onsubmit = setLogLevel;
   byId('reset').onsubmit = resetOffsets;
-  byId('reset').to.onchange = ({target}) => {
-    target.form.time.disabled = target.value !== 'time';
-  };
+  byId('reset').to.onchange = enableResetTime;
+}
+
+/** Clears the form that resets offsets, so that one group's choices are not applied to another. */
+export function clearResetForm() {
+  byId('reset').reset();
+  enableResetTime();
+}
+
+function enableResetTime() {
+  const form = byId('reset');
+  form.time.disabled = form.to.value !== 'time';
 }
 
 async function drainNode({node}) {
@@ -139,7 +149,7 @@ async function runChange(change) {
     renderOutcome('GOOD', await change());
   } catch (error) {
     const unknownOutcome = 'The node did not answer. The change may have happened or not.';
-    renderOutcome('CRITICAL', error instanceof ApiError ? error.message : unknownOutcome);
+    renderOutcome('CRITICAL', error instanceof NoAnswerError ? unknownOutcome : error.message);
   }
   document.body.classList.remove('changing');
 }

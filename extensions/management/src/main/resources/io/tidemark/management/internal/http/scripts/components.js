@@ -2,28 +2,37 @@
 // in page.css that selects a colour.
 
 import {element} from './dom.js';
-import {formatDuration, formatTime} from './format.js';
+import {formatTime} from './format.js';
 
 /** Creates a link to another view of the dashboard. */
 export function link(text, viewName, query) {
   return Object.assign(element('a', text), {href: `#${viewName}?${new URLSearchParams(query)}`});
 }
 
-/** Creates a small coloured label. */
+/** Creates a small coloured label from a text, or from a constant such as UP_TO_DATE. */
 export function pill(tone, text) {
-  return element(`span.pill.${tone}`, text.toLowerCase());
+  return element(`span.pill.${tone}`, text.toLowerCase().replaceAll('_', ' '));
 }
 
-/** Creates a table, or returns null if there are no rows. Each row is an array of cell contents. */
+/**
+ * Creates a table, or returns null if there are no rows. A heading is a text or a `th` element, and a
+ * row is an array of cell contents. Each cell carries its heading as a label, because a narrow screen
+ * shows a row as a block.
+ */
 export function table(headings, rows) {
   if (rows.length === 0) return null;
-  const row = (cellTag, cells) =>
-    element(
-      'tr',
-      cells.map(cell => element(cellTag, cell)),
-    );
-  const bodyRows = rows.map(cells => row('td', cells));
-  return element('table', element('thead', row('th', headings)), element('tbody', bodyRows));
+  const headingCells = headings.map(it => (it.tagName === 'TH' ? it : element('th', it)));
+  const bodyCell = (content, index) => {
+    const cell = element('td', content);
+    cell.dataset.label = headingCells[index].textContent;
+    return cell;
+  };
+  const bodyRows = rows.map(cells => element('tr', cells.map(bodyCell)));
+  return element(
+    'table',
+    element('thead', element('tr', headingCells)),
+    element('tbody', bodyRows),
+  );
 }
 
 /**
@@ -41,15 +50,11 @@ export function eventItem({severity, timeMs, text}) {
   return element(`li.${severity}`, element('time', formatTime(timeMs)), text);
 }
 
-/** Creates a label that says whether a consumer group keeps up. */
-export function progressPill({lag, stalledMs}) {
-  if (stalledMs > 0) return pill('WARNING', `no commit for ${formatDuration(stalledMs)}`);
-  return lag > 0 ? pill('INFO', 'behind') : pill('GOOD', 'up to date');
-}
-
 /** Returns the tone and the text that describe a replica's role in its partition. */
 export function replicaRole(replica, leader) {
   if (replica.failed) return ['CRITICAL', 'log failed'];
+  // The metadata can still list a replica as in sync whose node has stopped answering.
+  if (replica.inSync && replica.endOffset < 0) return ['WARNING', 'no answer'];
   if (replica.node === leader) return ['LEADER', 'leader'];
   if (replica.inSync) return ['INFO', 'in sync'];
   if (replica.joining) return ['PLAIN', 'moving here'];

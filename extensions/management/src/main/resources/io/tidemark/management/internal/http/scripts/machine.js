@@ -1,17 +1,55 @@
 // Builds the view of one state machine, and the table of parked timers. A timer is "parked" if its
 // command has failed and it awaits a retry.
 
+import {request} from './api.js';
 import {changeButton, link, table} from './components.js';
-import {element} from './dom.js';
-import {formatNumber} from './format.js';
+import {element, render} from './dom.js';
+import {formatNumber, isKnown} from './format.js';
+import {isCurrent, setCursorButtons} from './view.js';
 
 const MAX_JSON_INDENT = 20;
+const TIMERS_PER_PAGE = 50;
 
 /** Matches a JSON string (even a truncated one), an empty array or object, or punctuation. */
 const JSON_TOKEN = /"(?:\\.|[^"\\])*"?|\[]|{}|[[\]{},:]/g;
 
+/** Shows the state machine that the query names, or else the parked timers of its type. */
+export async function loadMachine(view) {
+  const {type, id} = view.query;
+  if (!type) {
+    render('note', 'Choose a type. Without an ID, you get its parked timers.');
+  } else if (id) {
+    const machine = await request('machine', {type, id});
+    if (!isCurrent(view)) return;
+    render('table', machineDetails(type, machine));
+    render('note');
+  } else {
+    await loadParkedTimers(view);
+  }
+}
+
+async function loadParkedTimers(view) {
+  const {type} = view.query;
+  const {parked, next, unavailable, total} = await request('parked', {
+    type,
+    from: view.cursors.at(-1) ?? '',
+    limit: TIMERS_PER_PAGE,
+  });
+  if (!isCurrent(view)) return;
+  render('table', parkedTimerTable(type, parked));
+  render(
+    'notice',
+    unavailable.length > 0 &&
+      `Partial: the timers of these partitions are missing, because they do not answer: ${unavailable.join(', ')}.`,
+  );
+  const all = isKnown(total) ? formatNumber(total) : 'an unknown number';
+  const page = next || view.cursors.length > 0 ? ` (page ${view.cursors.length + 1})` : '';
+  render('note', `Parked timers listed: ${formatNumber(parked.length)} of ${all}${page}`);
+  setCursorButtons(view, next);
+}
+
 /** Builds the view of a state machine's current state, and of its parked timers if it has any. */
-export function machineDetails(type, {stateType, state, parked, mayHaveMoreParked}) {
+function machineDetails(type, {stateType, state, parked, mayHaveMoreParked}) {
   return element(
     'div.machine',
     element('h3', 'State'),
@@ -25,13 +63,13 @@ export function machineDetails(type, {stateType, state, parked, mayHaveMoreParke
   );
 }
 
-export function parkedTimerTable(type, timers) {
+function parkedTimerTable(type, timers) {
   return table(
     ['State machine', 'Timer', 'Command', 'Attempts', 'Last failure', ''],
     timers.map(({id, key, command, attempts, reason}) => [
       link(id, 'machine', {type, id}),
-      key,
-      command,
+      element('span.name', key),
+      element('span.name', command),
       formatNumber(attempts),
       element('code', reason),
       element(

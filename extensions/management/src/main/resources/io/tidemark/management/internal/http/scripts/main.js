@@ -1,17 +1,19 @@
 // Starts the dashboard, handles navigation, and refreshes the page periodically. The URL's fragment
 // selects the view, as in "#partition?topic=orders&partition=0", so every view can be shared.
 //
-// status.js shows the cluster's health, views.js loads the selected view, and changes.js handles
-// the operator's changes.
+// status.js shows the cluster's health, views.js lists the views, view.js loads the selected one,
+// and changes.js handles the operator's changes.
 
-import {installChangeHandlers} from './changes.js';
-import {byId} from './dom.js';
+import {clearResetForm, installChangeHandlers} from './changes.js';
+import {byId, render} from './dom.js';
+import {sortByHeading} from './paged-table.js';
 import {loadPermissions} from './permissions.js';
 import {loadStatus} from './status.js';
-import {currentView, openView, reloadView, updateView, VIEWS} from './views.js';
+import {currentView, openView, reloadView, updateQuery} from './view.js';
+import {VIEWS} from './views.js';
 
 const STATUS_REFRESH_MS = 400;
-const MACHINE_REFRESH_MS = 2000;
+const SLOW_REFRESH_MS = 2000;
 
 /** Shows the view that the URL's fragment selects, and fills the search forms from its query. */
 function navigate() {
@@ -29,8 +31,10 @@ function navigate() {
     input.value = query[input.name] ?? '';
   }
   document.body.dataset.view = name;
-  openView(name, query);
-  loadPermissions({group: query.id ?? '', type: query.type ?? ''});
+  clearResetForm();
+  render('title', VIEWS[name].title(query));
+  openView(name, query, VIEWS[name].load);
+  loadPermissions();
 }
 
 /** Puts a search form's values into the URL, and shows the result. */
@@ -49,25 +53,36 @@ function focusFilterOnSlash(event) {
   }
 }
 
-/** Keeps refreshing the status, and the views that are cheap to load, while the page is visible. */
-async function pollStatus() {
-  if (!document.hidden) {
+/**
+ * Keeps refreshing the status, and the views that are cheap to load, while the page is visible. When
+ * the node answers again after a failure, it also loads any other view that has failed.
+ */
+async function pollStatus(wasLive = true) {
+  let isLive = wasLive;
+  if (document.hidden) {
+    // The title would otherwise go on saying that the cluster is healthy.
+    document.title = 'Tidemark';
+  } else {
     const {refreshesWithStatus} = VIEWS[currentView().name];
-    await Promise.all([loadStatus(), refreshesWithStatus && reloadView()]);
+    [isLive] = await Promise.all([loadStatus(), refreshesWithStatus && reloadView()]);
+    if (isLive && !wasLive && document.body.classList.contains('view-failed')) reloadView();
   }
-  setTimeout(pollStatus, STATUS_REFRESH_MS);
+  setTimeout(pollStatus, STATUS_REFRESH_MS, isLive);
 }
 
 /**
- * Keeps refreshing the view of state machines. It has its own, slower timer, because each request
- * waits for partition leaders, and a slow response must not delay the status.
+ * Keeps refreshing the permissions, and the view of state machines. They have their own, slower timer,
+ * because that view waits for partition leaders, and a slow response must not delay the status.
  */
-async function pollMachineView() {
-  if (!document.hidden && currentView().name === 'machine') await reloadView();
-  setTimeout(pollMachineView, MACHINE_REFRESH_MS);
+async function pollSlowly() {
+  if (!document.hidden) {
+    await Promise.all([loadPermissions(), currentView().name === 'machine' && reloadView()]);
+  }
+  setTimeout(pollSlowly, SLOW_REFRESH_MS);
 }
 
-byId('filter').oninput = () => updateView({from: 0});
+byId('filter').oninput = ({target}) => updateQuery({filter: target.value, from: 0});
+byId('table').onclick = sortByHeading;
 for (const id of ['lookup', 'inspect']) byId(id).onsubmit = submitSearch;
 window.addEventListener('keydown', focusFilterOnSlash);
 window.addEventListener('hashchange', navigate);
@@ -75,4 +90,4 @@ installChangeHandlers();
 
 navigate();
 pollStatus();
-setTimeout(pollMachineView, MACHINE_REFRESH_MS);
+setTimeout(pollSlowly, SLOW_REFRESH_MS);

@@ -4,9 +4,11 @@
 //
 // A range of offsets is an object {from, until}, where `until` is exclusive.
 
-import {eventItem, pill, replicaRole, table} from './components.js';
-import {element, svgElement} from './dom.js';
-import {formatDuration, formatNumber} from './format.js';
+import {request} from './api.js';
+import {eventItem, link, pill, replicaRole, table} from './components.js';
+import {element, render, svgElement} from './dom.js';
+import {formatDuration, formatNumber, isKnown} from './format.js';
+import {isCurrent, markAsOld} from './view.js';
 
 const EPOCH_COLOURS = 6;
 const BAR = {y: 19, height: 28};
@@ -20,11 +22,25 @@ const MARKER = {
 
 const epochClass = epoch => (epoch < 0 ? 'epoch' : `epoch epoch-${epoch % EPOCH_COLOURS}`);
 const epochName = epoch => (epoch < 0 ? 'earlier epochs' : `epoch ${epoch}`);
-const formatLagTime = ms => (ms >= 0 && ms < 1000 ? `${ms} ms` : formatDuration(ms));
+const formatLagTime = ms => (isKnown(ms) && ms < 1000 ? `${ms} ms` : formatDuration(ms));
 const abbreviateOffset = offset => (offset < 1e5 ? String(offset) : `…${String(offset).slice(-3)}`);
 
-export function partitionTitle({topic, partition, leader, leaderEpoch, replicas}) {
-  const leadership = leader < 0 ? 'No leader' : `Node ${leader} leads`;
+export async function loadPartition(view) {
+  const report = await request('partition', view.query);
+  if (!isCurrent(view)) return;
+  render('title', partitionTitle(report));
+  render('table', partitionDetails(report));
+  markAsOld(report.stale);
+  render(
+    'note',
+    link('Show the records of this partition', 'records', view.query),
+    ' · ',
+    link('Show its topic', 'topic', {id: report.topic}),
+  );
+}
+
+function partitionTitle({topic, partition, leader, leaderEpoch, replicas, stale}) {
+  const leadership = leader < 0 ? 'No leader' : `Node ${leader} ${stale ? 'last led' : 'leads'}`;
   const isr = replicas.filter(it => it.inSync).map(it => it.node);
   return [
     `Partition ${topic}-${partition} `,
@@ -36,7 +52,7 @@ export function partitionTitle({topic, partition, leader, leaderEpoch, replicas}
 }
 
 /** Builds the drawing of the replicas' logs, the followers' lag and the partition's events. */
-export function partitionDetails({leader, replicas, events}) {
+function partitionDetails({leader, replicas, events}) {
   const lagRows = replicas
     .filter(it => it.node !== leader)
     .map(it => [`Node ${it.node}`, formatNumber(it.lag), formatLagTime(it.lagMs)]);

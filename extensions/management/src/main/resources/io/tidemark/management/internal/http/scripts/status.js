@@ -1,11 +1,12 @@
 // Loads and shows the cluster's overall status: its health, problems, nodes and recent events.
 
-import {ApiError, request} from './api.js';
+import {NoAnswerError, request} from './api.js';
 import {changeButton, eventItem, link, pill, table} from './components.js';
 import {byId, element, render} from './dom.js';
-import {formatDuration, formatNumber, formatSize, formatTime} from './format.js';
+import {formatAtLeast, formatDuration, formatNumber, formatTime, isKnown} from './format.js';
+import {nodeCard} from './node-card.js';
+import {otherDashboards, rememberDashboards} from './other-dashboards.js';
 
-const MAX_STRIP_CELLS = 36;
 const MAX_RATE_SAMPLES = 60;
 
 /** The write rate is averaged over this many refreshes. */
@@ -14,54 +15,72 @@ const RATE_WINDOW = 3;
 /** The cluster's total number of records at each recent refresh, oldest first. */
 let rateSamples = [];
 
-/** Refreshes the status. If that fails, the last status stays visible, and is marked as stale. */
+/** When the status that is shown was loaded, or null if there is none yet. */
+let loadedAtMs = null;
+
+/**
+ * Refreshes the status, and returns whether that has succeeded. If not, the last status stays
+ * visible, and is marked as not live.
+ */
 export async function loadStatus() {
   try {
-    renderStatus(await request('status'));
-    document.body.classList.remove('stale');
+    const status = await request('status');
+    loadedAtMs = Date.now();
+    rememberDashboards(status);
+    renderStatus(status);
+    document.body.classList.remove('not-live');
+    return true;
   } catch (error) {
-    document.body.classList.add('stale');
+    document.body.classList.add('not-live');
     render('source', 'Not live');
-    if (error instanceof ApiError) {
-      renderHeadline('CRITICAL', 'This node gives no status', error.message);
-    } else {
-      renderHeadline(
-        'CRITICAL',
-        `The node at ${location.host} does not answer`,
-        'This is its last view. Open the dashboard of another node.',
-      );
-    }
+    renderWriteRate(null);
+    const isSilent = error instanceof NoAnswerError;
+    renderHeadline(
+      'CRITICAL',
+      isSilent ? `The node at ${location.host} does not answer` : 'This node gives no status',
+      [
+        !isSilent && element('span.line', error.message),
+        loadedAtMs && [`This is its last view, of ${formatTime(loadedAtMs)}. `, otherDashboards()],
+      ].flat(),
+    );
+    return false;
   }
 }
 
 function renderStatus(status) {
   const {problems, counts, reportedBy, featureLevel} = status;
   const worstSeverity = problems.some(it => it.severity === 'CRITICAL') ? 'CRITICAL' : 'WARNING';
-  const partitionCounts = [
-    `${formatNumber(counts.offline)} offline`,
-    `${formatNumber(counts.underMinIsr)} under min ISR`,
-    `${formatNumber(counts.underReplicated)} under-replicated`,
-  ];
-  renderHeadline(
-    status.healthy ? 'GOOD' : worstSeverity,
-    status.summary,
-    partitionCounts.join(' · '),
-  );
+  renderHeadline(status.healthy ? 'GOOD' : worstSeverity, status.summary, partitionCounts(counts));
   render(
     'source',
     `Live from node ${reportedBy} · feature level ${featureLevel} · ${formatTime(Date.now())}`,
   );
   render('problems', problems.map(problemItem));
-  render('nodes', status.nodes.map(nodeCard));
+  render(
+    'nodes',
+    status.nodes.map(node => nodeCard(node, status.stale)),
+  );
   render('events', status.events.map(eventItem));
   render(
     'type-names',
     status.machines.map(it => element('option', it.type)),
   );
+  byId('machines').classList.toggle('old', status.stale);
   render('types', machineTypeTable(status.machines));
   render('failovers', failoverTable(status.failovers));
-  render('backup', backupLine(status.backup));
+  render('backup', backupLine(status));
   renderWriteRate(status.records);
+}
+
+function partitionCounts({offline, underMinIsr, underReplicated}) {
+  if (![offline, underMinIsr, underReplicated].every(isKnown)) {
+    return 'How many partitions are offline or under-replicated is unknown, because no controller answers.';
+  }
+  return [
+    `${formatNumber(offline)} offline`,
+    `${formatNumber(underMinIsr)} under min ISR`,
+    `${formatNumber(underReplicated)} under-replicated`,
+  ].join(' · ');
 }
 
 function renderHeadline(tone, summary, detail) {
@@ -74,10 +93,12 @@ function renderHeadline(tone, summary, detail) {
 
 /** Adds a sample of the total number of records, and redraws the curve of records per second. */
 function renderWriteRate(records) {
-  // The total drops when a topic is deleted, or when no replica of a partition responds. Start
-  // again then, to avoid a negative rate.
-  if (records < rateSamples.at(-1)?.records) rateSamples = [];
-  rateSamples = [...rateSamples.slice(-MAX_RATE_SAMPLES), {timeMs: performance.now(), records}];
+  // The total drops when a topic is deleted, and is unknown while a leader does not respond. Start
+  // again then, to avoid a rate that was never measured.
+  if (!isKnown(records) || records < rateSamples.at(-1)?.records) rateSamples = [];
+  if (isKnown(records)) {
+    rateSamples = [...rateSamples.slice(-MAX_RATE_SAMPLES), {timeMs: performance.now(), records}];
+  }
   const rates = rateSamples.slice(RATE_WINDOW).map((end, index) => {
     const start = rateSamples[index];
     return (1000 * (end.records - start.records)) / (end.timeMs - start.timeMs);
@@ -113,10 +134,10 @@ function machineTypeTable(types) {
     ],
     types.map(it => [
       link(it.type, 'machine', {type: it.type}),
-      formatNumber(it.machines),
-      formatNumber(it.inMemory),
-      formatNumber(it.timers),
-      it.parked > 0 ? pill('WARNING', formatNumber(it.parked)) : '0',
+      formatAtLeast(it.machines, it.partial),
+      formatAtLeast(it.inMemory, it.partial),
+      formatAtLeast(it.timers, it.partial),
+      it.parked > 0 || it.partial ? pill('WARNING', formatAtLeast(it.parked, it.partial)) : '0',
       pill(it.led < it.partitions ? 'CRITICAL' : 'GOOD', `${it.led} of ${it.partitions}`),
       Object.entries(it.leaders)
         .map(([node, partitions]) => `Node ${node} leads ${formatNumber(partitions)}`)
@@ -140,78 +161,13 @@ function failoverTable(failovers) {
 }
 
 /** Creates the line about the last backup, or returns null if backups are disabled. */
-function backupLine(backup) {
+function backupLine({backup, stale}) {
   if (!backup) return null;
   const text = backup.lastCompleteMs
     ? `Last backup: ${formatTime(backup.lastCompleteMs)}, ${formatDuration(backup.ageMs)} ago`
     : 'No backup yet';
-  return [element('span.muted', text), changeButton('Back up now', 'backup')];
-}
-
-function nodeCard(node) {
-  return element(
-    `div.card.node.${node.state}`,
-    element(
-      'div.spread',
-      element('h2', `Node ${node.id} `, element('small', node.address)),
-      node.controller ? pill('INFO', 'controller') : node.voter && pill('PLAIN', 'voter'),
-      node.mode !== 'ACTIVE' && pill('PLAIN', node.mode.replace('_', ' ')),
-      pill(node.state, node.state),
-    ),
-    replicaStrip(node),
-    element(
-      'div.spread',
-      element('span', 'Leads ', element('b', formatNumber(node.leaders))),
-      element(
-        'span',
-        element('b', formatNumber(node.inSync)),
-        ` of ${formatNumber(node.replicas)} replicas in sync`,
-      ),
-      drainButton(node),
-    ),
-    diskLine(node.disk),
-    element(
-      'div.spread',
-      element('small', `Tidemark ${node.version} · supports feature level ${node.maxLevel}`),
-    ),
-  );
-}
-
-/** Creates the button that starts or cancels a node's drain, unless the node has no storage. */
-function drainButton({id, mode}) {
-  if (mode === 'DRAINING') return changeButton('Activate…', 'activate', {node: id});
-  return mode === 'ACTIVE' && changeButton('Drain…', 'drain', {node: id});
-}
-
-/**
- * Draws a node's replicas as a row of cells: first the leaders, then the in-sync followers, and then
- * the rest. If there are many replicas, each cell stands for several.
- */
-function replicaStrip({leaders, inSync, replicas}) {
-  const cellCount = Math.min(replicas, MAX_STRIP_CELLS);
-  const cells = Array.from({length: cellCount}, (_, index) => {
-    const replicasSoFar = ((index + 1) * replicas) / cellCount;
-    if (replicasSoFar > inSync) return element('i.WARNING');
-    return element(replicasSoFar > leaders ? 'i' : 'i.LEADER');
-  });
-  return element('div.strip', cells);
-}
-
-function diskLine(disk) {
-  if (!disk?.sizeBytes) {
-    const text = disk?.failure ? 'The disk has failed' : 'No report of the disk';
-    return element('div.spread', element('small', text));
-  }
-  const usedRatio = (1 - disk.freeBytes / disk.sizeBytes).toFixed(2);
-  return element(
-    'div.spread',
-    element('small', `Disk: ${formatSize(disk.freeBytes)} of ${formatSize(disk.sizeBytes)} free`),
-    Object.assign(element('meter'), {
-      value: usedRatio,
-      low: 0.8,
-      high: 0.9,
-      optimum: 0,
-      title: 'Used disk space',
-    }),
-  );
+  return [
+    element('span.muted', text, stale && ', as far as this node knows'),
+    changeButton('Back up now', 'backup'),
+  ];
 }
