@@ -69,7 +69,7 @@ public final class MachineCommand implements Callable<Integer> {
       names = "--from",
       paramLabel = "CURSOR",
       description =
-          "Shows the next page of --list, from the cursor that the previous page printed.")
+          "Shows the next page of --list or of the parked timers, from the cursor that the previous page printed.")
   private String fromCursor = "";
 
   @Option(
@@ -102,7 +102,7 @@ public final class MachineCommand implements Callable<Integer> {
     require(!changesKeys || !id.isEmpty(), "--retry and --discard need the state machine's ID");
     require(listName.isEmpty() || id.isEmpty(), "--list concerns the whole type; give no ID");
     require(prefix.isEmpty() || !listName.isEmpty(), "--prefix needs --list");
-    require(fromCursor.isEmpty() || !listName.isEmpty(), "--from needs --list");
+    require(fromCursor.isEmpty() || id.isEmpty(), "--from concerns the whole type; give no ID");
   }
 
   /** Fails the command with a usage error unless the condition holds. */
@@ -123,14 +123,27 @@ public final class MachineCommand implements Callable<Integer> {
   }
 
   private void showParked() throws IOException {
-    JsonNode timers = api.requestField("GET", pathTo("parked"), "parked");
+    JsonNode page =
+        api.request("GET", pathTo("parked") + "&from=" + urlEncode(fromCursor), "parked");
+    JsonNode timers = page.get("parked");
     for (JsonNode timer : timers) {
       EscapingPrinter.out().println(json ? timer.toString() : formatTimer(timer));
     }
     EscapingPrinter.err()
         .printf(
-            "Listed %s of type '%s'. There may be more, because the list has at most 1,000, and fewer if the errors are long. 'tidemark status' counts all.%n",
-            QuantityFormatter.count(timers.size(), "parked timer"), type);
+            "Listed %s of type '%s'. %s%n",
+            QuantityFormatter.count(timers.size(), "parked timer"),
+            type,
+            page.path("total").isNumber()
+                ? "The type has %s in all.".formatted(page.get("total"))
+                : "Their total is unknown.");
+    if (!page.path("unavailable").isEmpty()) {
+      EscapingPrinter.err()
+          .printf(
+              "The list is incomplete, because the partitions %s do not answer.%n",
+              page.get("unavailable"));
+    }
+    printCursor(page.path("next"));
   }
 
   private void showMachine() throws IOException {
@@ -166,7 +179,7 @@ public final class MachineCommand implements Callable<Integer> {
    * list's cursor is a state machine ID that a client has chosen.
    */
   private static void printCursor(JsonNode next) {
-    if (!next.asText().isEmpty()) {
+    if (!next.asText("").isEmpty()) {
       EscapingPrinter.err()
           .printf("For the next page, add --from='%s'%n", next.asText().replace("'", "'\"'\"'"));
     }

@@ -159,11 +159,12 @@ class MachineCommandTest {
     assertThat(run(0, "--list", "all", "--from=i1049").lines()).isEqualTo(ids.subList(50, 100));
     assertThat(run(0, "--list", "all", "--prefix", "i129").lines()).hasSize(10);
     run(Main.USAGE_EXIT_CODE, "i1000", "--list", "all");
-    run(Main.USAGE_EXIT_CODE, "--from=i1049");
+    run(Main.USAGE_EXIT_CODE, "i1000", "--from=i1049");
 
     assertThat(awaitStatus("1,100 timers of type 'invoices' are parked"))
         .contains("For example, timer 'pay' (Charge) of state machine 'i", "cannot charge");
     assertThat(run(0).lines()).hasSize(1_000).allMatch(line -> line.contains("cannot charge"));
+    assertThat(run(0, "--from=2-0").lines()).isNotEmpty().hasSizeLessThan(1_000);
     assertThat(run(0, "i1001").lines())
         .satisfiesExactly(
             line -> assertThat(line).isEqualTo("State: Long 1"),

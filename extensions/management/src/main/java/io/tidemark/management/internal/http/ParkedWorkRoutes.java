@@ -2,13 +2,16 @@ package io.tidemark.management.internal.http;
 
 import akka.actor.typed.ActorSystem;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.MachineOperation;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.machines.internal.core.model.MachineCall;
-import io.tidemark.machines.internal.core.model.ParkedWorkEntry;
 import io.tidemark.machines.internal.core.model.Payload;
+import io.tidemark.management.internal.monitor.ClusterMonitor;
+import io.tidemark.management.internal.status.Figure;
 import io.tidemark.recipes.Locks;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -19,36 +22,53 @@ import java.util.concurrent.CompletionStage;
  * machines whose command has failed, and which are kept for a later retry.
  */
 final class ParkedWorkRoutes {
-  /**
-   * Limits the size of a response, because one faulty handler can park the timers of all state
-   * machines of a type.
-   */
+  /** The default and the maximum number of timers on a page. */
   private static final int MAX_LISTED = 1_000;
 
   private ParkedWorkRoutes() {}
 
-  /** Returns up to 1,000 parked timers of a state machine type, partition by partition. */
+  /** Returns the page of a type's parked timers that begins at the parameter {@code from}. */
   static CompletionStage<?> list(ApiRequest request) {
     MachineTypeClient client = MachineTypeClient.authorize(request, Operation.READ);
-    return collect(client, 0, new ArrayList<>()).thenApply(timers -> Map.of("parked", timers));
+    ParkedTimerPage.Cursor from = ParkedTimerPage.Cursor.parse(request.parameter("from"));
+    if (from == null) {
+      throw request.invalidParameter("from", "the field 'next' of the previous page");
+    }
+    int limit = limitOf(request);
+    return ClusterMonitor.get(request.node().system())
+        .snapshot()
+        .thenCompose(it -> ParkedTimerPage.read(partitionsOf(request, client, it), from, limit));
   }
 
-  /**
-   * Adds the parked timers of this partition and the following ones to {@code timers}, until the
-   * list is full.
-   */
-  private static CompletionStage<List<ParkedWorkEntry>> collect(
-      MachineTypeClient client, int partition, List<ParkedWorkEntry> timers) {
-    if (partition == client.topic().partitions() || timers.size() == MAX_LISTED) {
-      return CompletableFuture.completedFuture(timers);
+  private static int limitOf(ApiRequest request) {
+    if (!request.hasParameter("limit")) {
+      return MAX_LISTED;
     }
-    return client
-        .readParkedTimers(partition)
-        .thenCompose(
-            found -> {
-              timers.addAll(found.subList(0, Math.min(found.size(), MAX_LISTED - timers.size())));
-              return collect(client, partition + 1, timers);
-            });
+    int limit =
+        request.parameter("limit").matches("\\d{1,9}")
+            ? Integer.parseInt(request.parameter("limit"))
+            : 0;
+    if (limit < 1 || limit > MAX_LISTED) {
+      throw request.invalidParameter("limit", "a number from 1 to " + MAX_LISTED);
+    }
+    return limit;
+  }
+
+  private static ParkedTimerPage.Partitions partitionsOf(
+      ApiRequest request, MachineTypeClient client, ClusterMonitor.Snapshot snapshot) {
+    MetadataImage image = request.node().broker().image();
+    List<PartitionId> partitions = image.partitionsOf(client.topic().name());
+    Figure total =
+        snapshot.status().machines().stream()
+            .filter(it -> it.type().equals(request.parameter("type")) && !it.partial())
+            .map(it -> Figure.of(it.parked()))
+            .findAny()
+            .orElse(Figure.UNKNOWN);
+    return new ParkedTimerPage.Partitions(
+        partitions.size(),
+        it -> image.requirePartition(partitions.get(it)).leader() != PartitionState.NO_LEADER,
+        client::readParkedTimers,
+        total);
   }
 
   /** Starts the next attempt of a parked timer now, and returns whether the leader found it. */
