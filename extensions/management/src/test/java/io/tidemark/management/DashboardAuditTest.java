@@ -105,6 +105,13 @@ class DashboardAuditTest {
   }
 
   @Test
+  void a_refused_drain_is_recorded_as_refused() throws Exception {
+    assertThat(ada.send("PUT", "drain?node=7").body()).contains("node 7 is not registered");
+
+    assertThat(logged()).contains("drain?node=7: refused").doesNotContain("result unknown");
+  }
+
+  @Test
   void the_forced_release_of_a_lock_is_recorded_in_the_audit_log() {
     Locks.get(TIDEMARK.node(1)).forceRelease("import").toCompletableFuture().join();
 

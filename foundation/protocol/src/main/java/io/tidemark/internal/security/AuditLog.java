@@ -27,7 +27,7 @@ import org.slf4j.Logger;
  * group's offsets, to the logger {@code io.tidemark.audit}. Ordinary reads and writes of records
  * are not logged. At most one denied request is logged per minute, whichever clients send them.
  */
-final class AuditLog {
+public final class AuditLog {
   private static final Logger LOG = EscapingLogger.of(NodeLoggerNames.AUDIT);
   private static final Set<Operation> MODIFYING_OPERATIONS =
       EnumSet.of(Operation.CREATE, Operation.ALTER, Operation.ALTER_CONFIGS, Operation.DELETE);
@@ -63,6 +63,11 @@ final class AuditLog {
   private final Map<String, Integer> ambiguousRequests = new HashMap<>();
 
   private long countingSinceNanos = System.nanoTime();
+
+  /** Returns whether a request with this result has taken effect, or may have. */
+  public static boolean isPossiblyDone(ErrorCode error) {
+    return POSSIBLY_DONE.contains(error);
+  }
 
   /** Returns whether the request may be an administrative change, whose result must be logged. */
   static boolean isAudited(Caller caller, RequiredPermission permission, Request<?> request) {
@@ -113,7 +118,7 @@ final class AuditLog {
    */
   void logResult(
       Caller caller, RequiredPermission permission, Request<?> request, ErrorCode error) {
-    if (!POSSIBLY_DONE.contains(error) || !LOG.isInfoEnabled()) {
+    if (!isPossiblyDone(error) || !LOG.isInfoEnabled()) {
       return;
     }
     String subject = nameOf(caller) + ": " + permission;

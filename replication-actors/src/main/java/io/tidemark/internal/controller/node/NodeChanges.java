@@ -38,7 +38,7 @@ public final class NodeChanges {
       if (target.contains(brokerId) && minReplicas > otherBrokerCount) {
         return reject(
             ErrorCode.INVALID_REPLICA_ASSIGNMENT,
-            "broker %s cannot be drained: %s has %s replicas, but only %s active brokers would be left; add a broker first",
+            "node %s cannot be drained: %s has %s replicas, but only %s active nodes would be left; add a node first",
             brokerId,
             image.nameOf(partition),
             target.size(),
@@ -56,7 +56,7 @@ public final class NodeChanges {
     if (changes.image().nodes().stateOf(brokerId).mode() == Mode.NO_STORAGE) {
       return reject(
           ErrorCode.INVALID_REQUEST,
-          "broker %s has no storage, so it has no replicas; you can stop it at any time",
+          "node %s has no storage, so it has no replicas; you can stop it at any time",
           brokerId);
     }
     return change(brokerId, node -> withoutVoterRemoval(node).with(mode), changes);
@@ -85,7 +85,7 @@ public final class NodeChanges {
   public static ControllerResponse change(
       int brokerId, UnaryOperator<NodeState> change, MetadataBatchBuilder changes) {
     if (!changes.image().brokers().containsKey(brokerId)) {
-      return reject(ErrorCode.BROKER_ID_NOT_REGISTERED, "broker %s is not registered", brokerId);
+      return reject(ErrorCode.BROKER_ID_NOT_REGISTERED, "node %s is not registered", brokerId);
     }
     changes.changeNode(brokerId, change);
     return new ControllerResponse.Done(ErrorCode.NONE);

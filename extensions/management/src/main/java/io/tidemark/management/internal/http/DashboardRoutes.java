@@ -144,11 +144,15 @@ public final class DashboardRoutes {
                               : jsonResponse(StatusCodes.OK, result),
                       system.executionContext());
             })
-        .exceptionally(DashboardRoutes::errorResponse)
-        .thenApply(
-            response -> {
+        .handle(
+            (result, failure) -> {
+              HttpResponse response = failure == null ? result : errorResponse(failure);
               if (!method.equals("GET")) {
-                audit(endpoint, request, response.status());
+                boolean isRefused =
+                    failure != null
+                        && FailureCauses.unwrap(failure) instanceof HttpException rejection
+                        && rejection.isRefusal();
+                audit(endpoint, request, response.status(), isRefused);
               }
               return response;
             });
@@ -158,7 +162,7 @@ public final class DashboardRoutes {
    * Writes the audit log. Every API request other than a GET passes through here, so that a new
    * endpoint is audited automatically.
    */
-  private void audit(String endpoint, HttpRequest request, StatusCode status) {
+  private void audit(String endpoint, HttpRequest request, StatusCode status, boolean isRefused) {
     String method = request.method().value();
     String subject = caller.user() + " at the dashboard: " + method;
     // After a timeout or a conflict, the change may still have been made, at least in part.
@@ -169,11 +173,12 @@ public final class DashboardRoutes {
     if (status.equals(StatusCodes.FORBIDDEN)) {
       DENIALS.warn(() -> subject + " " + endpoint + ": denied");
     } else if (isPossiblyDone && !BackupRoutes.isPolled(method, endpoint)) {
+      String failure = isRefused ? "refused" : "result unknown (" + status + ")";
       AUDIT.info(
           "{} {}: {}",
           subject,
           request.getUri().query(HeaderParameters.queryOf(request)).toRelative(),
-          status.isSuccess() ? "done" : "result unknown (" + status + ")");
+          status.isSuccess() ? "done" : failure);
     } else {
       AUDIT.debug("{} {}: {}", subject, request.getUri().path(), status);
     }

@@ -7,6 +7,7 @@ import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
+import io.tidemark.internal.security.AuditLog;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -86,7 +87,14 @@ final class RepairRoutes {
         .thenApply(
             response -> {
               if (response instanceof ControllerResponse.Failed failed) {
-                throw new HttpException(StatusCodes.CONFLICT, failed.message());
+                // An election is one of several that accept a loss, and the others may have
+                // succeeded.
+                boolean isPossiblyDone =
+                    AuditLog.isPossiblyDone(failed.error())
+                        || request instanceof ControllerRequest.ElectLeader;
+                throw isPossiblyDone
+                    ? new HttpException(StatusCodes.CONFLICT, failed.message())
+                    : HttpException.refusal(failed.message());
               }
               return response;
             });
