@@ -121,6 +121,25 @@ tests:
       - {series: 'tidemark_group_stalled_seconds{instance="a",group="billing"}', values: '0+60x20'}
     promql_expr_test:
       - {expr: 'count(ALERTS{alertname="TidemarkGroupStalled", alertstate="firing", severity="warning"})', eval_time: 10m, exp_samples: [{labels: '{}', value: 1}]}
+  - name: A consumer that keeps failing alerts, also after its coordinator has moved
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_group_stalled_seconds{instance="a",group="billing"}', values: '0+60x8 stale'}
+      - {series: 'tidemark_group_stalled_seconds{instance="b",group="billing"}', values: '_x9 540+60x11 0x5'}
+      - {series: 'tidemark_group_stalled_seconds{instance="c",group="billing"}', values: '_x9 NaN stale'}
+    promql_expr_test:
+      - {expr: 'count_over_time(ALERTS{alertname="TidemarkGroupStalled", alertstate="firing"}[10m30s])', eval_time: 18m, exp_samples: [{labels: '{alertname="TidemarkGroupStalled", alertstate="firing", group="billing", severity="warning"}', value: 11}]}
+    alert_rule_test:
+      - {eval_time: 23m, alertname: TidemarkGroupStalled, exp_alerts: []}
+  - name: TidemarkGroupLagUnknown fires only if no node knows the lag
+    interval: 1m
+    input_series:
+      - {series: 'tidemark_group_lag{instance="a",group="offline"}', values: '400 NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'tidemark_group_lag{instance="a",group="elsewhere"}', values: 'NaN NaN NaN NaN NaN NaN NaN NaN NaN'}
+      - {series: 'tidemark_group_lag{instance="b",group="elsewhere"}', values: '0x8'}
+      - {series: 'tidemark_group_lag{instance="a",group="failover"}', values: '7x5 NaN NaN 7'}
+    promql_expr_test:
+      - {expr: 'count by (group) (ALERTS{alertname="TidemarkGroupLagUnknown", alertstate="firing", severity="warning"})', eval_time: 7m, exp_samples: [{labels: '{group="offline"}', value: 1}]}
   - name: TidemarkCompactionFails
     interval: 1m
     input_series:

@@ -92,10 +92,20 @@ groups:
           description: Look for slow disks, and for replicas that are not in sync.
       - alert: TidemarkGroupStalled
         expr: max by (namespace, job, group) (tidemark_group_stalled_seconds) > 300
+        # A consumer that starts after a long pause needs a moment for its first commit.
+        for: 1m
         labels: {severity: warning}
         annotations:
           summary: 'Group {{ $labels.group }} has lag, and has not moved for {{ $value | humanizeDuration }}'
           description: Its consumer hangs, or fails on a record. The dashboard names the member and the offset.
+      - alert: TidemarkGroupLagUnknown
+        # Only NaN differs from itself, and the maximum is NaN only if no node knows the lag.
+        expr: max by (namespace, job, group) (tidemark_group_lag) != max by (namespace, job, group) (tidemark_group_lag)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The lag of group {{ $labels.group }} is unknown'
+          description: Its coordinator, or the leader of one of its partitions, does not answer. Run 'tidemark status'.
       - alert: TidemarkMachinesAreFaulty
         expr: tidemark_machines_unavailable > 0 or increase(tidemark_machines_divergences_total[15m]) > 0
         for: 1m
