@@ -36,7 +36,7 @@ public final class LagMeters {
   private final MultiGauge groupLag;
   private final MultiGauge groupStalledTime;
   private volatile Map<String, GroupLag> groups = Map.of();
-  private volatile long maxFollowerLag;
+  private volatile Figure maxFollowerLag = Figure.UNKNOWN;
   private volatile long maxFollowerLagMs;
   private volatile long truncatedRecords;
 
@@ -58,8 +58,8 @@ public final class LagMeters {
     FunctionCounter.builder("tidemark.truncated.records", this, it -> it.truncatedRecords)
         .description("Records that this node's replicas have discarded to follow their leaders")
         .register(registry);
-    Gauge.builder("tidemark.follower.lag.max", () -> maxFollowerLag)
-        .description("Largest lag of a follower of this node, in records")
+    Gauge.builder("tidemark.follower.lag.max", () -> maxFollowerLag.toMetric())
+        .description("Largest lag of a follower of this node, in records; NaN if unknown")
         .register(registry);
   }
 

@@ -11,6 +11,7 @@ import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import java.util.HashMap;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
@@ -225,12 +226,22 @@ public record ClusterView(
         : Math.max(0, leaderEndOffset - replicaEndOffset);
   }
 
-  /** Returns the largest lag, in offsets, of a follower in the partitions that this node leads. */
-  public long maxFollowerLag() {
-    return image.partitionsOn(self).stream()
-        .filter(it -> image.requirePartition(it).leader() == self)
-        .flatMap(it -> image.requirePartition(it).replicas().stream().map(node -> lag(it, node)))
-        .reduce(0L, Math::max);
+  /**
+   * Returns the largest lag, in offsets, of a follower in the partitions that this node leads. It
+   * is unknown if a follower has not reported.
+   */
+  public Figure maxFollowerLag() {
+    LongSummaryStatistics lags =
+        image.partitionsOn(self).stream()
+            .filter(it -> image.requirePartition(it).leader() == self)
+            .flatMap(
+                it ->
+                    image.requirePartition(it).replicas().stream()
+                        .filter(node -> node != self)
+                        .map(node -> lag(it, node)))
+            .mapToLong(Long::longValue)
+            .summaryStatistics();
+    return lags.getMin() < 0 ? Figure.UNKNOWN : Figure.of(Math.max(0, lags.getMax()));
   }
 
   public String topicOf(PartitionId partition) {

@@ -1,5 +1,6 @@
 package io.tidemark.internal.coordinator.group;
 
+import static io.tidemark.internal.coordinator.group.CoordinatorFixture.GROUP;
 import static io.tidemark.internal.coordinator.group.GroupFixtures.nonMemberCommit;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -7,8 +8,10 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.group.CommittedOffset;
+import io.tidemark.internal.protocol.group.GroupRequest.Leave;
 import io.tidemark.internal.protocol.group.GroupRequest.ListGroups;
 import io.tidemark.internal.protocol.group.GroupResponse.GroupsListed;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
 import io.tidemark.internal.protocol.group.GroupResponse.ListedMember;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -27,6 +30,30 @@ class GroupListingTest {
 
     assertEquals(
         List.of(new ListedMember("a", List.of(PARTITION))), after("").groups().get(0).members());
+  }
+
+  @Test
+  void a_group_whose_member_has_left_keeps_its_topics_and_the_time_of_the_join_for_a_while() {
+    coordinator.join("a");
+    coordinator.request(new Leave(GROUP, "a"));
+    coordinator.advanceMillis(30_000);
+
+    ListedGroup group = after("").groups().getFirst();
+    assertEquals(List.of(PARTITION.topicId()), group.topicIds());
+    assertEquals(30_000, group.sinceJoinMs());
+  }
+
+  @Test
+  void a_join_is_forgotten_after_ten_minutes_and_is_not_repeated_by_a_failover() {
+    coordinator.commitAsNonMember(PARTITION, 7);
+    coordinator.join("a");
+    coordinator.request(new Leave(GROUP, "a"));
+    coordinator.advanceMillis(601_000);
+    assertEquals(List.of(), after("").groups().getFirst().topicIds());
+
+    coordinator.failOver(2);
+    coordinator.commitAsNonMember(PARTITION, 8);
+    assertEquals(0, after("").groups().getFirst().sinceJoinMs());
   }
 
   @Test
