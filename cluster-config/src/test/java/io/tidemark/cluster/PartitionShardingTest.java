@@ -25,6 +25,7 @@ import io.tidemark.cluster.RunningActors.Location;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.cluster.internal.sharding.actor.PartitionShardType;
 import io.tidemark.cluster.internal.sharding.actor.ShardedTopic;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.serialization.Serializer;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -236,6 +237,15 @@ class PartitionShardingTest {
                 .asString()
                 .startsWith(
                     "The topic 'carts' has 5 partitions, but PartitionSharding was given 3"));
+    eventually(
+        () ->
+            assertThat(NODES)
+                .anyMatch(
+                    node ->
+                        BackgroundFailures.get(node)
+                            .current()
+                            .toString()
+                            .contains("PartitionSharding was given 3")));
 
     // The failures make each entity start again, now that the topic has more partitions.
     NODES.forEach(node -> KEYS.forEach(key -> tell(node, actors, key, RunningActors.FAIL)));

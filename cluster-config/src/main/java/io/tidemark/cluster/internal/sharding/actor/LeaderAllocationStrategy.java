@@ -16,6 +16,7 @@ import io.tidemark.cluster.internal.sharding.ClusterMember;
 import io.tidemark.cluster.internal.sharding.PartitionNodes;
 import io.tidemark.cluster.internal.sharding.ShardIds;
 import io.tidemark.cluster.internal.sharding.ShardPlacement;
+import io.tidemark.internal.supervision.BackgroundFailures;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -201,6 +202,9 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
     int partitionCount = topic.currentPartitions();
     if (partitionCount != reportedPartitionCount) {
       reportedPartitionCount = partitionCount;
+      BackgroundFailures failures = BackgroundFailures.get(topic.system());
+      String placement =
+          "Placing the entities of type '%s' with topic '%s'".formatted(typeName, topic.name());
       if (partitionCount != topic.declaredPartitions()
           && !shardIds.equals(ShardIds.PER_PARTITION)
           && !shardIds.isBySlice()) {
@@ -212,6 +216,12 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
             partitionCount,
             topic.declaredPartitions(),
             typeName);
+        failures.report(
+            placement,
+            "the topic has %s partitions, but PartitionSharding was given %s"
+                .formatted(partitionCount, topic.declaredPartitions()));
+      } else {
+        failures.clear(placement);
       }
     }
   }
