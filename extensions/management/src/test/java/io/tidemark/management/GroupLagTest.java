@@ -108,7 +108,15 @@ class GroupLagTest {
     Consumer.committableSource(fill("hangs"), Subscriptions.topics("hangs"))
         .runWith(Sink.ignore(), TIDEMARK.system());
 
-    assertThat(assertEverywhere("hangs", 20, "STALLED").uncommittedPartitions()).hasSize(1);
+    assertEverywhere("hangs", 20, "STALLED");
+  }
+
+  @Test
+  void a_partition_without_a_committed_offset_counts_from_the_start_of_the_log() {
+    Consumer.plainSource(fill("uncommitted"), Subscriptions.topics("uncommitted"))
+        .runWith(Sink.never(), TIDEMARK.system());
+
+    assertThat(assertEverywhere("uncommitted", 20, "STALLED").uncommittedPartitions()).hasSize(1);
   }
 
   @Test

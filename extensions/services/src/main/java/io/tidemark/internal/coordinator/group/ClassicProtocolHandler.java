@@ -148,7 +148,8 @@ final class ClassicProtocolHandler {
     if (isNew) {
       group.attachClassic(classicGroupOf(group));
       group.markActive();
-      group.activity.noteNewMember();
+      group.activity.noteNewMember(
+          request.member().subscription().map(it -> it.topics()).orElse(List.of()));
     }
     classicGroupOf(group)
         .handleJoin(

@@ -324,7 +324,7 @@ final class Group {
       classic = null;
     }
     markActive();
-    activity.noteNewMember();
+    activity.noteNewMember(topics);
     return member;
   }
 
@@ -489,10 +489,11 @@ final class Group {
 
   /** Returns the IDs of the existing topics that the members read, or that recent members read. */
   List<UUID> readTopicIds(Map<String, TopicIdAndPartitionCount> topics) {
-    if (!hasMembers()) {
-      return activity.topicIds();
-    }
-    return subscribedTopics().stream()
+    return hasMembers() ? idsOf(subscribedTopics(), topics) : activity.topicIds();
+  }
+
+  static List<UUID> idsOf(Collection<String> names, Map<String, TopicIdAndPartitionCount> topics) {
+    return names.stream()
         .sorted()
         .map(topics::get)
         .filter(Objects::nonNull)

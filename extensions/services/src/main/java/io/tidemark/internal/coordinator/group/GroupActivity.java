@@ -5,11 +5,11 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import java.util.List;
 import java.util.UUID;
-import java.util.function.Supplier;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Remembers when a member last joined a group, and which topics the group read then.
+ * Remembers when a member last joined a group, and to which topics it subscribed.
  *
  * <p>A consumer that fails on a record is a member only for a moment after each restart. Monitoring
  * would miss these moments, and take the group for one whose consumers were stopped on purpose. The
@@ -21,24 +21,26 @@ final class GroupActivity {
 
   private record Join(long atNanos, List<UUID> topicIds) {}
 
-  private boolean hasNewMember;
+  /** The topics of the member that the current request has added; null if it has added none. */
+  private @Nullable List<String> newMemberTopics;
+
   private @Nullable Join lastJoin;
 
   /** Notes that a member was added, which {@link #completeRequest} then records as a join. */
-  void noteNewMember() {
-    hasNewMember = true;
+  void noteNewMember(List<String> topics) {
+    newMemberTopics = topics;
   }
 
   /** Forgets the members that replaying the log has added, because they joined long ago. */
   void resumeAfterLoad() {
-    hasNewMember = false;
+    newMemberTopics = null;
   }
 
   /** Records the time and the subscribed topics, if the request has added a member. */
-  void completeRequest(long nowNanos, Supplier<List<UUID>> subscribedTopicIds) {
-    if (hasNewMember) {
-      hasNewMember = false;
-      lastJoin = new Join(nowNanos, subscribedTopicIds.get());
+  void completeRequest(long nowNanos, Function<List<String>, List<UUID>> toTopicIds) {
+    if (newMemberTopics != null) {
+      lastJoin = new Join(nowNanos, toTopicIds.apply(newMemberTopics));
+      newMemberTopics = null;
     }
   }
 
@@ -53,7 +55,7 @@ final class GroupActivity {
     return lastJoin == null ? 0 : Math.max(1, NANOSECONDS.toMillis(nowNanos - lastJoin.atNanos()));
   }
 
-  /** Returns the subscribed topics as of the last join, or none if that was not recently. */
+  /** Returns the topics of the last member that joined, or none if that was not recently. */
   List<UUID> topicIds() {
     return lastJoin == null ? List.of() : lastJoin.topicIds();
   }

@@ -231,7 +231,7 @@ final class GroupRegistry {
   void completeRequest(String groupId, long nowNanos) {
     Group group = groups.get(groupId);
     if (group != null) {
-      group.activity.completeRequest(nowNanos, () -> group.readTopicIds(topics));
+      group.activity.completeRequest(nowNanos, names -> Group.idsOf(names, topics));
     }
   }
 
