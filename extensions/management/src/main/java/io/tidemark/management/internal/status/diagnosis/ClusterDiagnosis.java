@@ -45,18 +45,21 @@ final class ClusterDiagnosis {
     problems.addAll(MachineDiagnosis.findProblems(view));
     problems.addAll(ParkedWorkDiagnosis.findProblems(view));
     checkBackups(view, problems);
+    // Without a controller, the metadata lacks the most recent failures.
+    String bound = view.isStale() ? "at least " : "";
     if (counts.offline() > 0) {
       checkLostPartitions(view.image(), problems);
       problems.add(
           Kind.PARTITIONS_OFFLINE.of(
               "Reads and writes fail in %s without a leader.",
-              QuantityFormatter.count(counts.offline(), "partition")));
+              bound + QuantityFormatter.count(counts.offline(), "partition")));
     }
     if (counts.underMinIsr() > counts.offline()) {
       problems.add(
           Kind.UNDER_MIN_ISR.of(
               "Writes with acks = all fail in %s with too few replicas in sync.",
-              QuantityFormatter.count(counts.underMinIsr() - counts.offline(), "partition")));
+              bound
+                  + QuantityFormatter.count(counts.underMinIsr() - counts.offline(), "partition")));
     }
     problems.addAll(GroupDiagnosis.findProblems(view, groups));
     problems.sort(Comparator.comparing(Problem::kind));

@@ -55,6 +55,14 @@ class StaleStatusTest {
   }
 
   @Test
+  void a_problem_gives_the_recorded_number_of_offline_partitions_as_a_lower_bound() {
+    cluster.elect(ReportedCluster.ORDERS, -1);
+
+    assertThat(cluster.status().problems())
+        .anyMatch(it -> it.text().contains("fail in at least 1 partition"));
+  }
+
+  @Test
   void a_controller_whose_process_has_exited_counts_as_no_controller() {
     cluster.controller = 2;
 
