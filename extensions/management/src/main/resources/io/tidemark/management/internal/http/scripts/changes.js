@@ -49,7 +49,7 @@ async function drainNode({node}) {
   if (await confirmChange(`Drain node ${node}?`, effect, 'Drain')) {
     await runChange(async () => {
       await request('drain', {node}, 'PUT');
-      return `Node ${node} is draining.`;
+      return `The drain of node ${node} has started.`;
     });
   }
 }
@@ -155,6 +155,6 @@ async function runChange(change) {
 }
 
 function renderOutcome(tone, text) {
-  byId('outcome').className = tone;
+  byId('outcome').className = `card ${tone}`;
   render('outcome', text);
 }

@@ -65,7 +65,8 @@ async function pollStatus(wasLive = true) {
   } else {
     const {refreshesWithStatus} = VIEWS[currentView().name];
     [isLive] = await Promise.all([loadStatus(), refreshesWithStatus && reloadView()]);
-    if (isLive && !wasLive && document.body.classList.contains('view-failed')) reloadView();
+    const showsError = document.querySelector('[role=alert]:not(:empty)');
+    if (isLive && !wasLive && showsError) reloadView();
   }
   setTimeout(pollStatus, STATUS_REFRESH_MS, isLive);
 }

@@ -49,7 +49,7 @@ export const TABLES = {
       it.leader < 0 && pill('CRITICAL', 'no leader'),
     ]),
     quantity('Epoch', 'epoch', it => it.epoch),
-    column('Replicas: log end / high watermark', 'leader', it =>
+    column('Leader and followers: log end / high watermark', 'leader', it =>
       element(
         'div.replicas',
         it.replicas.map(replica => replicaSummary(replica, it.leader)),

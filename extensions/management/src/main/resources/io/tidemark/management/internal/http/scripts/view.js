@@ -57,7 +57,7 @@ export async function reloadView() {
   } catch (error) {
     if (!isCurrent(view)) return;
     renderError(error);
-    const hasContent = byId('table').hasChildNodes();
+    const hasContent = loadedAtMs !== null && byId('table').hasChildNodes();
     render('note', hasContent && `Not live: this is the view of ${formatTime(loadedAtMs)}.`);
     document.body.classList.add('view-failed');
   }
