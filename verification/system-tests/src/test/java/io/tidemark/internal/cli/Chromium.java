@@ -10,12 +10,17 @@ import java.io.IOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.Callable;
+import java.util.function.Predicate;
 import java.util.logging.Level;
+import org.awaitility.core.ConditionTimeoutException;
 import org.openqa.selenium.By;
+import org.openqa.selenium.Keys;
 import org.openqa.selenium.OutputType;
 import org.openqa.selenium.chrome.AddHasCdp;
 import org.openqa.selenium.chrome.ChromeDriverService;
@@ -39,6 +44,8 @@ import org.openqa.selenium.remote.http.ClientConfig;
  * general {@link RemoteWebDriver} instead.
  */
 final class Chromium implements AutoCloseable {
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
+
   private final RemoteWebDriver driver;
   private final HasCdp devTools;
 
@@ -74,6 +81,8 @@ final class Chromium implements AutoCloseable {
       // Chromium refuses to start as root while its sandbox is enabled.
       options.addArguments("--no-sandbox");
     }
+    // The certificate of a test's own proxy has an authority that only the test knows.
+    options.setAcceptInsecureCerts(true);
     LoggingPreferences logs = new LoggingPreferences();
     logs.enable(LogType.BROWSER, Level.SEVERE);
     logs.enable(LogType.PERFORMANCE, Level.ALL);
@@ -94,6 +103,10 @@ final class Chromium implements AutoCloseable {
     driver.get(url);
   }
 
+  void back() {
+    driver.navigate().back();
+  }
+
   /** Emulates a screen of this size, with the color scheme "light" or "dark". */
   void screen(int width, int height, String scheme) {
     devTools.executeCdpCommand(
@@ -110,19 +123,88 @@ final class Chromium implements AutoCloseable {
 
   /** Waits until the element contains the text. */
   void await(String selector, String text) {
-    Polling.untilContains(
-        () -> evaluate("document.querySelector('" + selector + "').innerText"), text);
+    until(
+        "'" + text + "' in " + selector,
+        () -> evaluate("document.querySelector('" + selector + "')?.innerText"),
+        it -> it.contains(text));
+  }
+
+  void awaitTrue(String expression) {
+    until(expression, () -> evaluate(expression), "true"::equals);
+  }
+
+  /** Waits for a condition, and fails with the text of the whole page if it is not met. */
+  private <T> void until(String what, Callable<T> source, Predicate<T> condition) {
+    try {
+      Polling.await(what, TIMEOUT).pollInterval(Duration.ofMillis(100)).until(source, condition);
+    } catch (ConditionTimeoutException e) {
+      throw new AssertionError(
+          "Waited in vain for " + what + " on this page:\n" + evaluate("document.body.innerText"),
+          e);
+    }
+  }
+
+  /** Returns the names in the first column of the tables in an element. */
+  List<String> rows(String selector) {
+    return evaluate(
+            "[...document.querySelectorAll('%s td:first-child a')].map(it => it.textContent).join('\\n')"
+                .formatted(selector))
+        .lines()
+        .toList();
+  }
+
+  /** Waits until the table in an element has exactly these rows. */
+  void awaitRows(String selector, String... names) {
+    until("the rows " + List.of(names), () -> rows(selector), List.of(names)::equals);
+  }
+
+  /** Waits until the table in an element begins with these rows. */
+  void awaitFirstRows(String selector, String... names) {
+    until(
+        "the first rows " + List.of(names),
+        () -> rows(selector).stream().limit(names.length).toList(),
+        List.of(names)::equals);
+  }
+
+  /** Returns the visible texts in an element that have the dashboard's colour for "healthy". */
+  List<String> greenTexts(String selector) {
+    return evaluate(
+            """
+            [...document.querySelectorAll('%s :is(.pill, #sign)')]
+              .filter(it => it.checkVisibility() && getComputedStyle(it).getPropertyValue('--tone')
+                  === getComputedStyle(document.body).getPropertyValue('--good'))
+              .map(it => it.textContent).join('\\n')\
+            """
+                .formatted(selector))
+        .lines()
+        .toList();
+  }
+
+  /** Types over the text of an input field. */
+  void replaceText(String selector, String text) {
+    type(selector, Keys.chord(Keys.CONTROL, "a"), text);
   }
 
   /** Waits until the element is visible, and then sends the keys to it. */
   void type(String selector, CharSequence... keys) {
-    Polling.untilContains(
-        () -> evaluate("document.querySelector(\"" + selector + "\")?.checkVisibility()"), "true");
+    awaitTrue("document.querySelector(\"" + selector + "\")?.checkVisibility()");
     driver.findElement(By.cssSelector(selector)).sendKeys(keys);
   }
 
   void screenshot(String name) throws IOException {
     Files.write(Path.of("target", name + ".png"), driver.getScreenshotAs(OutputType.BYTES));
+  }
+
+  /** Saves the page as a phone and as a desktop show it, in both themes. */
+  void screenshots(String name) throws IOException {
+    for (int width : List.of(390, 1280)) {
+      screen(width, 600, "light");
+      int height = Integer.parseInt(evaluate("Math.min(2400, document.body.offsetHeight + 8)"));
+      for (String scheme : List.of("dark", "light")) {
+        screen(width, height, scheme);
+        screenshot("dashboard-" + name + "-" + width + "-" + scheme);
+      }
+    }
   }
 
   /** Returns script errors, and everything that the content security policy has blocked. */

@@ -65,10 +65,11 @@ class DashboardBrowserTest {
 
       page.type("[data-change=drain]", ENTER);
       page.type("#yes", ENTER);
-      page.await("#outcome", "add a broker first");
+      page.await("#outcome", "add a node first");
 
       nodes.kill(watcher);
       page.await("h1", "does not answer");
+      page.await("#counts", "node " + victim);
     }
   }
 
@@ -99,8 +100,12 @@ class DashboardBrowserTest {
     page.screenshot("dashboard-topics");
 
     page.type("#table a", ENTER);
-    page.await("#table", "set for this topic");
+    page.await("#topic-settings", "set for this topic");
+    page.await("#table", "orders-5");
+    page.await("#topic-summary", "billing");
+    page.screen(1280, 900, "light");
     page.screenshot("dashboard-topic");
+    page.screen(1280, 720, "light");
   }
 
   private static void browseRecordsAndEntities(Chromium page) throws Exception {
@@ -227,7 +232,9 @@ class DashboardBrowserTest {
     page.await("#problems", "Node " + node + " is draining");
     page.await("#problems", "The new replicas still lack");
     page.await("#table", "moving here");
+    page.screen(1280, 960, "light");
     page.screenshot("dashboard-drain");
+    page.screen(1280, 720, "light");
 
     page.type("[data-change=activate]", ENTER);
     page.type("#yes", ENTER);
