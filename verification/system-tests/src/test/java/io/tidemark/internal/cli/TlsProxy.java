@@ -7,6 +7,7 @@ import com.sun.net.httpserver.HttpsConfigurator;
 import com.sun.net.httpserver.HttpsServer;
 import io.tidemark.bench.security.CertificateAuthority;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -34,7 +35,7 @@ final class TlsProxy implements AutoCloseable {
   TlsProxy(Path keyFolder, int nodePort) throws IOException, GeneralSecurityException {
     this.nodePort = nodePort;
     new CertificateAuthority().issue(keyFolder, "CN=proxy", "127.0.0.1");
-    server = HttpsServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
+    server = HttpsServer.create(new InetSocketAddress(InetAddress.ofLiteral("127.0.0.1"), 0), 0);
     server.setHttpsConfigurator(new HttpsConfigurator(CertificateAuthority.contextFor(keyFolder)));
     server.createContext(PATH, this::forward);
     server.setExecutor(threads);
