@@ -284,9 +284,12 @@ class RecordsApiTest {
 
   @Test
   void large_records_are_paged_in_small_responses() {
-    write(
-        NewTopic.of("open-heavy", 1, 1),
-        Stream.generate(() -> new ProducerRecord<byte[], byte[]>("open-heavy", LARGE)).limit(55));
+    // All at once would not fit into the producer's buffer.
+    for (int i = 0; i < 11; i++) {
+      write(
+          NewTopic.of("open-heavy", 1, 1),
+          Stream.generate(() -> new ProducerRecord<byte[], byte[]>("open-heavy", LARGE)).limit(5));
+    }
 
     assertThat(page("topic=open-heavy").toString().length()).isLessThan(200_000);
     assertEquals(
