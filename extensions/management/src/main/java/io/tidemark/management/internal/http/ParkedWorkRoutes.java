@@ -63,7 +63,7 @@ final class ParkedWorkRoutes {
             .filter(it -> it.type().equals(request.parameter("type")) && !it.partial())
             .map(it -> Figure.of(it.parked()))
             .findAny()
-            .orElse(Figure.UNKNOWN);
+            .orElse(Figure.unknown());
     return new ParkedTimerPage.Partitions(
         partitions.size(),
         it -> image.requirePartition(partitions.get(it)).leader() != PartitionState.NO_LEADER,

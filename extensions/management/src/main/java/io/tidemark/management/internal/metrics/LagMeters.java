@@ -36,7 +36,7 @@ public final class LagMeters {
   private final MultiGauge groupLag;
   private final MultiGauge groupStalledTime;
   private volatile Map<String, GroupLag> groups = Map.of();
-  private volatile Figure maxFollowerLag = Figure.UNKNOWN;
+  private volatile Figure maxFollowerLag = Figure.unknown();
   private volatile long maxFollowerLagMs;
   private volatile long truncatedRecords;
 
@@ -90,7 +90,7 @@ public final class LagMeters {
     if (group.state() == GroupLag.State.STALLED) {
       return Figure.of(MILLISECONDS.toSeconds(group.stalledMs()));
     }
-    return group.lag() instanceof Figure.Known ? Figure.of(0) : Figure.UNKNOWN;
+    return group.lag() instanceof Figure.Known ? Figure.of(0) : Figure.unknown();
   }
 
   /**
@@ -106,7 +106,7 @@ public final class LagMeters {
               () ->
                   Optional.ofNullable(groups.get(id))
                       .map(value)
-                      .orElse(Figure.UNKNOWN)
+                      .orElse(Figure.unknown())
                       .toMetric()));
     }
     gauge.register(rows);

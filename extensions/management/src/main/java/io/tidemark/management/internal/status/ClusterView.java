@@ -241,7 +241,7 @@ public record ClusterView(
                         .map(node -> lag(it, node)))
             .mapToLong(Long::longValue)
             .summaryStatistics();
-    return lags.getMin() < 0 ? Figure.UNKNOWN : Figure.of(Math.max(0, lags.getMax()));
+    return lags.getMin() < 0 ? Figure.unknown() : Figure.of(Math.max(0, lags.getMax()));
   }
 
   public String topicOf(PartitionId partition) {

@@ -16,8 +16,6 @@ import org.jspecify.annotations.Nullable;
  */
 @JsonDeserialize(using = Figure.Deserializer.class)
 public sealed interface Figure {
-  Figure UNKNOWN = new Unknown();
-
   /** Sorts unknown figures first, and then the largest. */
   Comparator<Figure> WORST_FIRST = Comparator.comparingDouble(Figure::toMetric).reversed();
 
@@ -34,10 +32,14 @@ public sealed interface Figure {
     return new Known(value);
   }
 
+  static Figure unknown() {
+    return new Unknown();
+  }
+
   default Figure plus(Figure other) {
     return this instanceof Known(long left) && other instanceof Known(long right)
         ? of(left + right)
-        : UNKNOWN;
+        : unknown();
   }
 
   /** Returns the value for a gauge, which is NaN if it is unknown. */
@@ -54,7 +56,7 @@ public sealed interface Figure {
 
     @Override
     public Figure getNullValue(DeserializationContext context) {
-      return UNKNOWN;
+      return unknown();
     }
   }
 }

@@ -68,7 +68,7 @@ public record GroupLag(
         id,
         coordinator,
         members,
-        lags.stream().reduce(hasCoordinator ? Figure.of(0) : Figure.UNKNOWN, Figure::plus),
+        lags.stream().reduce(hasCoordinator ? Figure.of(0) : Figure.unknown(), Figure::plus),
         lags.stream().mapToLong(it -> it instanceof Figure.Known(long lag) ? lag : 0).sum(),
         positions.stream().mapToLong(Position::stalledMs).max().orElse(0),
         positions.stream()

@@ -128,9 +128,9 @@ public final class GroupLagTracker {
         partition.partition(),
         member,
         detector.committed(),
-        /* startOffset= */ Figure.UNKNOWN,
-        /* highWatermark= */ Figure.UNKNOWN,
-        /* lag= */ Figure.UNKNOWN,
+        /* startOffset= */ Figure.unknown(),
+        /* highWatermark= */ Figure.unknown(),
+        /* lag= */ Figure.unknown(),
         /* stalledMs= */ 0,
         State.UNKNOWN);
   }

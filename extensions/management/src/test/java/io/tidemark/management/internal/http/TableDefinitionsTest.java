@@ -15,7 +15,7 @@ class TableDefinitionsTest {
   private static final List<GroupRow> GROUPS =
       List.of(
           new GroupRow("shipping", 1, 2, Figure.of(0), 0, 0, State.UP_TO_DATE),
-          new GroupRow("audit", -1, 0, Figure.UNKNOWN, 0, 0, State.UNKNOWN),
+          new GroupRow("audit", -1, 0, Figure.unknown(), 0, 0, State.UNKNOWN),
           new GroupRow("Invoices", 2, 1, Figure.of(600), 600, 90_000, State.STALLED),
           new GroupRow("billing", 12, 1, Figure.of(0), 0, 0, State.UP_TO_DATE));
 

@@ -129,7 +129,7 @@ public record ClusterStatusReport(
                 it ->
                     view.leaderLog(it)
                         .map(log -> Figure.of(log.highWatermark()))
-                        .orElse(Figure.UNKNOWN))
+                        .orElse(Figure.unknown()))
             .reduce(Figure.of(0), Figure::plus);
     return new ClusterStatusReport(
         seriousProblems == 0 && counts.underReplicated() == 0,
@@ -204,6 +204,6 @@ public record ClusterStatusReport(
   }
 
   private static Figure unknownIf(boolean isUnknown, long value) {
-    return isUnknown ? Figure.UNKNOWN : Figure.of(value);
+    return isUnknown ? Figure.unknown() : Figure.of(value);
   }
 }

@@ -89,7 +89,7 @@ class GroupDiagnosisTest {
     cluster.pollAt(0);
     cluster.elect(ReportedCluster.ORDERS, -1);
 
-    assertPoll(30, Figure.UNKNOWN, State.UNKNOWN);
+    assertPoll(30, Figure.unknown(), State.UNKNOWN);
     assertProblem(Kind.GROUP_LAG_UNKNOWN, "such as 'billing'");
     cluster.elect(ReportedCluster.ORDERS, 1);
     assertEquals(90_000, assertPoll(90, Figure.of(400), State.STALLED).stalledMs());
@@ -101,7 +101,7 @@ class GroupDiagnosisTest {
     cluster.pollAt(0);
     cluster.coordinatorResponds = false;
 
-    GroupLag group = assertPoll(5, Figure.UNKNOWN, State.UNKNOWN);
+    GroupLag group = assertPoll(5, Figure.unknown(), State.UNKNOWN);
     assertEquals(500, group.partitions().getFirst().committed());
     assertFalse(cluster.status().healthy());
     cluster.coordinatorResponds = true;

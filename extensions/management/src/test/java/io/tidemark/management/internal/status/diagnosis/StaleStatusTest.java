@@ -25,11 +25,11 @@ class StaleStatusTest {
     ClusterStatusReport status = cluster.status();
 
     assertThat(status.stale()).isTrue();
-    assertThat(status.records()).isEqualTo(Figure.UNKNOWN);
+    assertThat(status.records()).isEqualTo(Figure.unknown());
     assertThat(status.counts())
         .isEqualTo(
             new ClusterStatusReport.Counts(
-                3, Figure.UNKNOWN, 2, Figure.UNKNOWN, Figure.UNKNOWN, Figure.UNKNOWN));
+                3, Figure.unknown(), 2, Figure.unknown(), Figure.unknown(), Figure.unknown()));
     assertThat(TopicRow.of(cluster.view(), "orders", false).offsets()).isEqualTo(-1);
   }
 
@@ -37,10 +37,10 @@ class StaleStatusTest {
   void a_dead_node_leads_nothing_and_what_an_unreachable_node_leads_is_unknown() {
     assertThat(cluster.status().nodes())
         .extracting(ClusterStatusReport.Node::leaders)
-        .containsExactly(Figure.of(0), Figure.of(0), Figure.UNKNOWN);
+        .containsExactly(Figure.of(0), Figure.of(0), Figure.unknown());
     assertThat(cluster.status().nodes())
         .extracting(ClusterStatusReport.Node::inSync)
-        .containsExactly(Figure.of(2), Figure.of(0), Figure.UNKNOWN);
+        .containsExactly(Figure.of(2), Figure.of(0), Figure.unknown());
   }
 
   @Test
@@ -72,7 +72,7 @@ class StaleStatusTest {
   @Test
   void the_lag_of_a_follower_that_does_not_respond_is_unknown() {
     cluster.elect(ReportedCluster.ORDERS, 1);
-    assertThat(cluster.view().maxFollowerLag()).isEqualTo(Figure.UNKNOWN);
+    assertThat(cluster.view().maxFollowerLag()).isEqualTo(Figure.unknown());
 
     cluster.silentNodes.clear();
     assertThat(cluster.view().maxFollowerLag()).isEqualTo(Figure.of(0));
