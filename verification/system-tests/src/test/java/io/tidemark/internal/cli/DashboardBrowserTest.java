@@ -214,7 +214,6 @@ class DashboardBrowserTest {
     nodes.restart(victim);
     page.await("h1", IN_SYNC);
     page.await("#types", "9 of 9");
-    page.screenshot("dashboard-in-sync");
   }
 
   private void drain(Chromium page, int node) throws Exception {
