@@ -180,7 +180,7 @@ class SourcesTest {
             "internal.storage.StorageThreads",
             "internal.kafka.admin.LogDirRequests",
             "internal.partition.actor.BackgroundLogger",
-            "internal.backup.actor.NodeObjectStore",
+            "internal.backup.actor.StoreThreads",
             // It has a time limit.
             "cluster.internal.node.ControlledShutdown"),
         namesOf(

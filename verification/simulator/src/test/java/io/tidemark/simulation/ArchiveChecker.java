@@ -16,6 +16,7 @@ import io.tidemark.internal.backup.archive.format.LogRange;
 import io.tidemark.internal.backup.archive.format.ObjectName;
 import io.tidemark.internal.backup.archive.format.PartitionFolder;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.TransferMemory;
 import io.tidemark.internal.backup.upload.UploadScheduler;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -296,7 +297,8 @@ public final class ArchiveChecker implements Workload {
     PartitionFolder folder =
         new PartitionFolder(sim.backups.catalog(/* faulty= */ true).store(), folderOf(id).path());
     try {
-      new ObjectMergePass(folder, listing, ObjectPrefetcher.Threads.NONE)
+      new ObjectMergePass(
+              folder, listing, ObjectPrefetcher.Threads.NONE, TransferMemory.unlimited())
           .run(
               oldest,
               newest,

@@ -24,7 +24,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -68,6 +70,12 @@ final class BackupBeforeTopicDeletion {
      */
     @Nullable Supplier<ControllerResponse> backup;
 
+    /** Whether a leader has reported records that no started backup may have. */
+    boolean needsBackup;
+
+    /** The highest number of partitions that the backup has found in the store. */
+    long mostStoredPartitions;
+
     /** Why a leader failed in the last round of requests, or null if none did. */
     @Nullable String failure;
 
@@ -85,7 +93,7 @@ final class BackupBeforeTopicDeletion {
 
     long lastRequestMs;
 
-    /** When the uploads last showed a sign of progress. */
+    /** When the uploads or the backup last showed a sign of progress. */
     long lastProgressMs;
 
     /**
@@ -104,21 +112,22 @@ final class BackupBeforeTopicDeletion {
   private final ReplicaRequestRounds rounds;
   private final BackupSettings settings;
   private final Supplier<@Nullable BackupManifest> lastBackup;
-  private final Supplier<Supplier<ControllerResponse>> takeBackup;
+  private final Function<List<PartitionId>, Supplier<ControllerResponse>> takeBackup;
   private final Map<UUID, PendingDeletion> pendingDeletions = new HashMap<>();
 
   /**
    * Creates an instance with no pending deletions.
    *
    * @param lastBackup supplies the newest complete backup, or null if none is known
-   * @param takeBackup starts a backup, and returns a supplier of its current state
+   * @param takeBackup starts a backup that looks for all objects of the given partitions, and
+   *     returns a supplier of its current state
    */
   BackupBeforeTopicDeletion(
       BackupPort port,
       ReplicaRequestRounds rounds,
       BackupSettings settings,
       Supplier<@Nullable BackupManifest> lastBackup,
-      Supplier<Supplier<ControllerResponse>> takeBackup) {
+      Function<List<PartitionId>, Supplier<ControllerResponse>> takeBackup) {
     this.port = port;
     this.rounds = rounds;
     this.settings = settings;
@@ -194,6 +203,9 @@ final class BackupBeforeTopicDeletion {
               state.failure = image.nameOf(partitions.get(i)) + " is unavailable";
             }
           }
+          if (state.needsBackup) {
+            startBackup(deletion, state);
+          }
           if (state.uploaded.size() == deletion.topic().partitions()
               && pendingDeletions.containsValue(state)) {
             deleteIfBackedUp(deletion, state);
@@ -211,7 +223,7 @@ final class BackupBeforeTopicDeletion {
     if (isBackedUp(id, log)) {
       state.uploaded.add(id);
     } else {
-      state.backup = takeBackup.get();
+      state.needsBackup = true;
     }
   }
 
@@ -229,6 +241,15 @@ final class BackupBeforeTopicDeletion {
     }
   }
 
+  private void startBackup(TopicDeletion deletion, PendingDeletion state) {
+    state.needsBackup = false;
+    state.backup =
+        takeBackup.apply(
+            IntStream.range(0, deletion.topic().partitions())
+                .mapToObj(it -> new PartitionId(deletion.topic().id(), it))
+                .toList());
+  }
+
   /** Returns whether the last backup has all committed records of the partition. */
   private boolean isBackedUp(PartitionId id, LogOffsets log) {
     BackupManifest last = lastBackup.get();
@@ -244,11 +265,15 @@ final class BackupBeforeTopicDeletion {
     ControllerResponse backup = state.backup == null ? null : state.backup.get();
     if (backup instanceof ControllerResponse.Failed failed) {
       state.waitReason = failed.message();
-      state.backup = takeBackup.get();
+      startBackup(deletion, state);
     } else if (backup instanceof ControllerResponse.BackupTaskState task && !task.done()) {
       state.waitReason = "the backup is " + task.progress().step();
+      if (task.progress().done() > state.mostStoredPartitions) {
+        state.mostStoredPartitions = task.progress().done();
+        state.lastProgressMs = port.nowMs();
+      }
     } else if (backup != null && hasOutdatedRanges(state)) {
-      state.backup = takeBackup.get();
+      startBackup(deletion, state);
     } else {
       if (backup instanceof ControllerResponse.BackupTaskState task) {
         port.logInfo(

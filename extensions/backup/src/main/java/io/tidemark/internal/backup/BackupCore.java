@@ -49,7 +49,7 @@ public final class BackupCore {
 
   /**
    * The limit for concurrent listings, and separately for verifications. Each can block one of the
-   * 16 threads that taking backups also needs.
+   * threads that taking backups also needs.
    */
   private static final int MAX_READS = 4;
 
@@ -105,7 +105,11 @@ public final class BackupCore {
             port, rounds, settings, () -> verifications.isEmpty() && restores.isIdle());
     this.deletions =
         new BackupBeforeTopicDeletion(
-            port, rounds, settings, continuousBackup::lastBackup, continuousBackup::takeBackup);
+            port,
+            rounds,
+            settings,
+            continuousBackup::lastBackup,
+            continuousBackup::takeBackupChecking);
   }
 
   /**
@@ -229,7 +233,7 @@ public final class BackupCore {
   /** Runs a verification in the background, and updates its progress after each step. */
   private void verify(BackupTask task, BackupVerification verification, TaskProgress progress) {
     port.offload(
-        catalogs -> verification.step(catalogs.catalogAt(task.url()), catalogs.prefetchThreads()),
+        catalogs -> verification.step(catalogs.catalogAt(task.url()), catalogs.parallelRequests()),
         isFinished -> {
           if (isFinished) {
             completeVerification(task, verification, progress);

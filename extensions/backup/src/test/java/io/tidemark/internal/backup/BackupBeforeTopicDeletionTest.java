@@ -46,7 +46,7 @@ class BackupBeforeTopicDeletionTest extends StubBackupPort {
       BackupResponses.running(new BackupProgress(/* step= */ "", /* done= */ 0, /* total= */ 0));
   private final BackupBeforeTopicDeletion deletions =
       new BackupBeforeTopicDeletion(
-          this, rounds, BackupSchedules.EVERY_SECOND, () -> null, () -> () -> backup);
+          this, rounds, BackupSchedules.EVERY_SECOND, () -> null, _ -> () -> backup);
   private final Deque<Runnable> responses = new ArrayDeque<>();
   private long uploaded;
   private String failure = "";
@@ -116,6 +116,16 @@ class BackupBeforeTopicDeletionTest extends StubBackupPort {
     assertEquals(WAITING, deleteFor(1_000));
     backup = BackupResponses.done(List.of(new Backup(new UUID(2, 2), 1, nowMs)), 1);
     assertEquals(DELETED, deleteFor(100));
+  }
+
+  @Test
+  void a_deletion_waits_as_long_as_the_backup_finds_more_partitions_in_the_store() {
+    uploaded = 10;
+    for (int found = 1; found <= 5; found++) {
+      backup = BackupResponses.running(new BackupProgress("listing", found, /* total= */ 9));
+      assertEquals(WAITING, deleteFor(15_000));
+    }
+    assertThat(deleteFor(6_000)).contains("the backup is listing");
   }
 
   @Test

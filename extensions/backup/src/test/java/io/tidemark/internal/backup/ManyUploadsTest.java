@@ -15,6 +15,7 @@ import io.tidemark.internal.backup.archive.format.LogRange;
 import io.tidemark.internal.backup.archive.format.ObjectName;
 import io.tidemark.internal.backup.archive.format.PartitionFolder;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.ParallelRequests;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import io.tidemark.internal.backup.catalog.BackupLogReader;
@@ -25,6 +26,8 @@ import io.tidemark.internal.backup.continuous.ObjectMergeScheduler;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
+import io.tidemark.internal.memory.MemoryBudget;
+import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.BackupCheck;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
@@ -32,6 +35,7 @@ import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -116,10 +120,14 @@ class ManyUploadsTest extends StubBackupPort {
   }
 
   private void upload() {
+    upload(8);
+  }
+
+  private void upload(int valueBytes) {
     long offset = log.endOffset();
     nowMs += INTERVAL_MS;
     RecordBatchBuilder builder = new RecordBatchBuilder(Compression.NONE, 64);
-    builder.append(nowMs, null, ByteBuffer.allocate(8), List.of());
+    builder.append(nowMs, null, ByteBuffer.allocate(valueBytes), List.of());
     ByteBuffer batch = builder.build(offset, (int) (offset / UPLOADS_PER_LEADER));
     uploadedBytes += batch.remaining();
     log = log.apply(new LogEvent.BatchesAppended(batch, offset + 1));
@@ -151,7 +159,7 @@ class ManyUploadsTest extends StubBackupPort {
   }
 
   private BackupCheck finish(BackupVerification check) {
-    while (!check.step(counted, ObjectPrefetcher.Threads.NONE)) {
+    while (!check.step(counted, ParallelRequests.SEQUENTIAL)) {
       assertThat(check.result().objects()).isLessThanOrEqualTo(2 * log.endOffset());
     }
     return check.result();
@@ -220,13 +228,33 @@ class ManyUploadsTest extends StubBackupPort {
   }
 
   @Test
+  void a_restore_reads_small_objects_ahead_of_the_current_write_and_charges_them_until_it_stops() {
+    IntStream.range(0, 12).forEach(it -> upload(1_500_000));
+    BackupLogReader source = restore(url -> counted);
+    MemoryBudget budget = MemoryBudget.unlimited();
+    source.startReadingAhead(
+        budget.open(MemoryCategory.ARCHIVE, "large"), budget.open(MemoryCategory.ARCHIVE, "small"));
+
+    LogState restored = LogState.EMPTY.apply(source.readNextEvent(LogState.EMPTY));
+    requests.set(0);
+    restored = restored.apply(source.readNextEvent(restored));
+
+    assertEquals(4, restored.endOffset());
+    assertEquals(0, requests.get());
+    assertThat(budget.usedBytes(MemoryCategory.ARCHIVE)).isBetween(3_000_000L, 4_000_000L);
+    source.stopReadingAhead();
+    assertEquals(0, budget.usedBytes(MemoryCategory.ARCHIVE));
+    assertEquals(6, restored.apply(source.readNextEvent(restored)).endOffset());
+  }
+
+  @Test
   void
       verification_tolerates_a_concurrent_merge_and_reports_only_the_object_that_is_really_missing() {
     IntStream.range(0, 20).forEach(it -> upload());
     new BackupCatalog(store).write(manifest());
     BackupVerification check = new BackupVerification();
-    check.step(counted, ObjectPrefetcher.Threads.NONE);
-    check.step(counted, ObjectPrefetcher.Threads.NONE);
+    check.step(counted, ParallelRequests.SEQUENTIAL);
+    check.step(counted, ParallelRequests.SEQUENTIAL);
 
     merges.step(null, manifest());
     assertEquals(21, ArchiveListing.list(folder).names().size());
@@ -260,6 +288,51 @@ class ManyUploadsTest extends StubBackupPort {
     assertEquals(1, check.objects());
     assertThat(check.problems()).singleElement().asString().contains(other + " were not checked");
     assertEquals(List.of(), verification.losses());
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"/cuts/", "-0/", ".log"})
+  void verification_reports_what_it_may_not_read_and_checks_the_other_cluster(String suffix) {
+    UUID other = new UUID(0, 3);
+    upload();
+    BackupCatalog catalog = new BackupCatalog(store);
+    catalog.write(manifest());
+    catalog.write(new BackupManifest(new Backup(other, 1, 1), image, manifest().partitions()));
+    ObjectName object = ArchiveListing.list(folder).names().getFirst();
+    catalog.folder(other, ID).put(object, List.of(folder.get(object, 0, Integer.MAX_VALUE)));
+    List<String> read = new ArrayList<>();
+    MemoryStore denying =
+        new MemoryStore(store) {
+          private String allowed(String name) {
+            if (name.startsWith(other.toString()) && name.endsWith(suffix)) {
+              throw new ObjectStoreException("cannot read " + name, null);
+            }
+            read.add(name);
+            return name;
+          }
+
+          @Override
+          public ByteBuffer get(String name, long position, int maxBytes) {
+            return super.get(allowed(name), position, maxBytes);
+          }
+
+          @Override
+          public List<String> list(String in, String after, int limit) {
+            return super.list(allowed(in), after, limit);
+          }
+        };
+    BackupVerification verification = new BackupVerification();
+
+    while (!verification.step(new BackupCatalog(denying), ParallelRequests.SEQUENTIAL)) {
+      assertEquals(List.of(), verification.losses());
+    }
+
+    assertThat(verification.result().problems())
+        .singleElement()
+        .asString()
+        .startsWith("cannot read " + other)
+        .endsWith(suffix);
+    assertThat(read).contains(folder.path() + object);
   }
 
   @Test

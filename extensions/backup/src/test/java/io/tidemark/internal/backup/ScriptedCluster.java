@@ -5,6 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import io.tidemark.common.Backup;
 import io.tidemark.internal.backup.archive.store.ObjectStore;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.ParallelRequests;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import io.tidemark.internal.backup.catalog.FencedObjectStore;
@@ -39,7 +40,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * A controller's work on backups in virtual time, with a store and with leaders that only answer.
+ * A controller's work on backups in virtual time, with a slow store and with leaders that only
+ * answer.
  */
 public final class ScriptedCluster extends StubBackupPort {
   public static final BackupSettings SETTINGS =
@@ -55,6 +57,11 @@ public final class ScriptedCluster extends StubBackupPort {
   private static final AtomicLong IDS = new AtomicLong();
 
   public final BackupCatalog catalog;
+
+  /** The store as the controller uses it. */
+  public final SlowStore slowStore;
+
+  public Consumer<PartitionId> onUploadRequest = _ -> {};
   public final Map<PartitionId, Long> endOffsets = new HashMap<>();
   public final Map<Integer, Long> responseDelaysMs = new HashMap<>();
   public final Map<Integer, Long> longestPauseMs = new HashMap<>();
@@ -69,6 +76,9 @@ public final class ScriptedCluster extends StubBackupPort {
 
   public ScriptedCluster(ObjectStore store) {
     catalog = new BackupCatalog(store);
+    slowStore = new SlowStore(store);
+    // The intervals are a sixtieth of the default or less, so the latency is shorter too.
+    slowStore.latencyMs = SlowStore.DEFAULT_LATENCY_MS / 20;
     apply(new MetadataRecord.ClusterNamed(new UUID(1, IDS.incrementAndGet())));
     restartAt("production:1");
   }
@@ -98,7 +108,7 @@ public final class ScriptedCluster extends StubBackupPort {
             /* minLevel= */ 1,
             /* maxLevel= */ 2));
     apply(new MetadataRecord.BrokerUnfenced(1, image.brokers().get(1).epoch()));
-    fencedStore = new FencedObjectStore(catalog.store(), new Host());
+    fencedStore = new FencedObjectStore(slowStore, new Host());
     failOverController();
   }
 
@@ -130,12 +140,21 @@ public final class ScriptedCluster extends StubBackupPort {
   }
 
   private void tick() {
-    nowMs += TICK_MS;
+    long untilMs = nowMs + TICK_MS;
+    while (!events.isEmpty() && events.firstKey() < untilMs) {
+      runNextEvents();
+    }
+    nowMs = untilMs;
     core.step();
     while (!events.isEmpty() && events.firstKey() <= nowMs) {
-      events.pollFirstEntry().getValue().forEach(Runnable::run);
-      core.step();
+      runNextEvents();
     }
+  }
+
+  private void runNextEvents() {
+    nowMs = Math.max(nowMs, events.firstKey());
+    events.pollFirstEntry().getValue().forEach(Runnable::run);
+    core.step();
   }
 
   /** The answer when the task has ended, or after 20 s. */
@@ -152,6 +171,10 @@ public final class ScriptedCluster extends StubBackupPort {
 
   public ControllerResponse requestTask(UUID id, BackupTask task) {
     return core.handleRequest(new ControllerRequest.RunBackupTask(id, task, null));
+  }
+
+  public ControllerResponse request(ControllerRequest request) {
+    return core.handleRequest(request);
   }
 
   public List<Backup> backups() {
@@ -192,6 +215,7 @@ public final class ScriptedCluster extends StubBackupPort {
     long end = endOffsets.getOrDefault(request.partition(), 0L);
     if (request instanceof UploadRecords) {
       uploadRequests++;
+      onUploadRequest.accept(request.partition());
       return new UploadProgress(logStartOffset, end, "");
     } else if (request instanceof DescribeRestore) {
       return RestoreProgress.copyingAt(end);
@@ -222,12 +246,25 @@ public final class ScriptedCluster extends StubBackupPort {
         0,
         () -> {
           try {
-            T result = work.apply(url -> new BackupCatalog(fencedStore));
-            after(0, () -> done.accept(result));
+            slowStore.takeElapsedMs();
+            T result = work.apply(new Catalogs());
+            after(slowStore.takeElapsedMs(), () -> done.accept(result));
           } catch (ObjectStoreException | IllegalArgumentException e) {
             failed.accept(e);
           }
         });
+  }
+
+  private final class Catalogs implements BackupCatalogProvider {
+    @Override
+    public BackupCatalog catalogAt(String url) {
+      return new BackupCatalog(fencedStore);
+    }
+
+    @Override
+    public ParallelRequests parallelRequests() {
+      return slowStore;
+    }
   }
 
   private final class Host implements FencedObjectStore.Host {

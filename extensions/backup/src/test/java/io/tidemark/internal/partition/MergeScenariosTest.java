@@ -23,6 +23,7 @@ import io.tidemark.internal.backup.archive.ObjectPrefetcher;
 import io.tidemark.internal.backup.archive.format.ArchivedObject;
 import io.tidemark.internal.backup.archive.format.LogRange;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.TransferMemory;
 import io.tidemark.internal.backup.catalog.BackupLogReader;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -79,7 +80,10 @@ class MergeScenariosTest {
 
   private boolean pass(LogRange oldest, LogRange newest) {
     return new ObjectMergePass(
-            partition.folder, ArchiveListing.list(partition.folder), ObjectPrefetcher.Threads.NONE)
+            partition.folder,
+            ArchiveListing.list(partition.folder),
+            ObjectPrefetcher.Threads.NONE,
+            TransferMemory.unlimited())
         .run(oldest, newest, EAGER);
   }
 

@@ -44,11 +44,13 @@ public final class ThreadSafeThrottle {
     /** The memory of one restoring replica, which downloads one range while it writes another. */
     private static final long TURN_BYTES = 2L * ReplicaEffect.ReadBackup.RANGE_BYTES;
 
+    /** With few turns, the store's latency would set the speed of a restore of many partitions. */
+    private static final int MAX_TURNS = 64;
+
     private final MemoryAccount memory;
 
     RestoreScheduler(MemoryAccount memory) {
-      super(
-          (int) Math.max(1, Math.min(ReplicationThrottle.MAX_TURNS, memory.limit() / TURN_BYTES)));
+      super(Math.clamp(memory.limit() / TURN_BYTES, 1, MAX_TURNS));
       this.memory = memory;
     }
 

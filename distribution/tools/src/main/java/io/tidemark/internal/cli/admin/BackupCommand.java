@@ -32,7 +32,7 @@ public final class BackupCommand implements Callable<Integer> {
       paramLabel = "list|verify",
       description = {
         "list: prints the points in time that can be restored.",
-        "verify: reads and checks all backups. Exit code 1 if an object is damaged or missing."
+        "verify: reads and checks all backups. Exit code 1 if an object is damaged, missing or unreadable."
       })
   private String action = "";
 
@@ -83,7 +83,8 @@ public final class BackupCommand implements Callable<Integer> {
     check.problems().forEach(it -> EscapingPrinter.out().println(it));
     // An empty store counts as a failure, so that verifying a mistyped directory does not succeed.
     boolean isRestorable = check.problems().isEmpty() && check.backups() > 0;
-    String verdict = check.problems().isEmpty() ? "the store has no backup" : "SOME ARE DAMAGED";
+    String verdict =
+        check.problems().isEmpty() ? "the store has no backup" : "SOME ARE DAMAGED OR UNREADABLE";
     EscapingPrinter.out()
         .printf(
             "Checked %,d backups, with %,d objects and %,.1f MB: %s%n",

@@ -4,6 +4,8 @@ import com.typesafe.config.Config;
 import io.tidemark.internal.backup.archive.ObjectPrefetcher;
 import io.tidemark.internal.backup.archive.store.ObjectStore;
 import io.tidemark.internal.backup.archive.store.ObjectStores;
+import io.tidemark.internal.backup.archive.store.ParallelRequests;
+import io.tidemark.internal.backup.archive.store.TransferMemory;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import io.tidemark.internal.backup.catalog.BackupManifest;
@@ -14,6 +16,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.Executor;
+import java.util.concurrent.ThreadPoolExecutor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,11 +28,20 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
 
   private static final int MAX_OPEN = 8;
 
+  /** The total size of the objects that merges rewrite or read back at the same time. */
+  private static final int MERGE_BYTES = 16 << 20;
+
   private record CachedManifest(String url, BackupManifest manifest) {}
 
   private final @Nullable ObjectStore ownStore;
   private final Config config;
   private final ObjectPrefetcher.Threads readers;
+
+  /** Enough for the completion of a backup beside an expiry or several verifications. */
+  private final ThreadPoolExecutor helpers =
+      StoreThreads.helping("tidemark-store-request", 3 * ParallelRequests.MAX_IN_FLIGHT);
+
+  private final TransferMemory mergeMemory = new TransferMemory(MERGE_BYTES, _ -> {});
 
   /** The open catalogs by URL, the least recently used first. */
   private final Map<String, BackupCatalog> openCatalogs = new LinkedHashMap<>();
@@ -79,6 +91,16 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
   }
 
   @Override
+  public ParallelRequests parallelRequests() {
+    return ParallelRequests.on(helpers);
+  }
+
+  @Override
+  public TransferMemory mergeMemory() {
+    return mergeMemory;
+  }
+
+  @Override
   public BackupManifest manifestOf(RestoreState restore) {
     synchronized (manifestLock) {
       CachedManifest cached = cachedManifest.get();
@@ -96,5 +118,6 @@ public final class BackupStores implements BackupCatalogProvider, AutoCloseable 
   public synchronized void close() {
     openCatalogs.values().forEach(it -> it.store().close());
     openCatalogs.clear();
+    helpers.shutdown();
   }
 }

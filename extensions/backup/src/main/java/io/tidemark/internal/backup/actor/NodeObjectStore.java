@@ -1,43 +1,51 @@
 package io.tidemark.internal.backup.actor;
 
 import io.tidemark.internal.backup.archive.ArchiveSettings;
+import io.tidemark.internal.backup.archive.ReservingBatchSource;
 import io.tidemark.internal.backup.archive.format.PartitionFolder;
 import io.tidemark.internal.backup.archive.store.ObjectStore;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.TransferMemory;
 import io.tidemark.internal.backup.catalog.FencedObjectStore;
-import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.log.compaction.BatchSource;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.protocol.PartitionId;
 import java.time.Duration;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Gives all replicas of a node access to the object store (such as S3) for backups. Store
- * operations block, so they run on bounded thread pools with timeouts. The threads are daemons, so
- * a hanging store does not keep the JVM alive.
+ * operations block, so they run on bounded thread pools with timeouts.
  */
 final class NodeObjectStore implements AutoCloseable {
 
   private static final Duration ANNOUNCEMENT_TIMEOUT = Duration.ofMinutes(2);
   private static final Duration UPLOAD_TIMEOUT = Duration.ofMinutes(15);
 
+  /** At 200 ms for each request, these upload a small object of 10,000 partitions in 31 s. */
+  private static final int UPLOAD_THREADS = 64;
+
+  /** The memory of all running uploads, as a number of full objects. */
+  private static final int OBJECTS_IN_MEMORY = 4;
+
   private final FencedObjectStore store;
   private final ArchiveSettings settings;
   private final Supplier<@Nullable UUID> clusterId;
   private final ThreadPoolExecutor uploads =
-      createPool("tidemark-upload", /* threads= */ 4, /* queueCapacity= */ 100_000);
+      StoreThreads.queueing("tidemark-upload", UPLOAD_THREADS, /* queueCapacity= */ 100_000);
   private final ThreadPoolExecutor announcements =
-      createPool("tidemark-store-announcement", /* threads= */ 8, /* queueCapacity= */ 1_000);
-  private final MemoryAccount uploadMemory;
+      StoreThreads.queueing(
+          "tidemark-store-announcement", /* threads= */ 8, /* queueCapacity= */ 1_000);
+  private final TransferMemory uploadMemory;
   private volatile CompletableFuture<?> announcing = CompletableFuture.completedFuture(null);
 
   /**
@@ -53,24 +61,10 @@ final class NodeObjectStore implements AutoCloseable {
     this.store = store;
     this.settings = settings;
     this.clusterId = clusterId;
-    this.uploadMemory = memory.open(MemoryCategory.ARCHIVE, "uploads");
-  }
-
-  private static ThreadPoolExecutor createPool(String name, int threads, int queueCapacity) {
-    ThreadPoolExecutor pool =
-        new ThreadPoolExecutor(
-            threads,
-            threads,
-            1,
-            TimeUnit.MINUTES,
-            new LinkedBlockingQueue<>(queueCapacity),
-            work -> {
-              Thread thread = new Thread(work, name);
-              thread.setDaemon(true);
-              return thread;
-            });
-    pool.allowCoreThreadTimeOut(true);
-    return pool;
+    this.uploadMemory =
+        new TransferMemory(
+            OBJECTS_IN_MEMORY * settings.objectBytes(),
+            memory.open(MemoryCategory.ARCHIVE, "uploads")::add);
   }
 
   public ObjectStore store() {
@@ -115,19 +109,18 @@ final class NodeObjectStore implements AutoCloseable {
   }
 
   /**
-   * Runs a task on the upload pool, and charges the size of one object to the memory budget while
-   * it runs.
+   * Runs a task on the upload pool. The task must read its batches from the source that it is
+   * given, which reserves their memory.
    */
-  <T> CompletableFuture<T> upload(Supplier<T> task) {
+  <T> CompletableFuture<T> upload(BatchSource log, Function<BatchSource, T> task) {
+    int objectBytes = settings.objectBytes();
     return run(
         uploads,
         UPLOAD_TIMEOUT,
         () -> {
-          uploadMemory.add(settings.objectBytes());
-          try {
-            return store.asWriter(task);
-          } finally {
-            uploadMemory.add(-settings.objectBytes());
+          try (var memory = uploadMemory.reserve(ReservingBatchSource.initialBytes(objectBytes))) {
+            return store.asWriter(
+                () -> task.apply(new ReservingBatchSource(log, memory, objectBytes)));
           }
         });
   }

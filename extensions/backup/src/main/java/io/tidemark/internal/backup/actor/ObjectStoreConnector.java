@@ -66,13 +66,14 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
   private volatile boolean hadMismatch;
 
   private volatile boolean hasLoggedMismatch;
-  private volatile long leaseExpiryMs = Long.MIN_VALUE;
+  private final OwnershipLease lease;
 
   ObjectStoreConnector(NodeContext node, BackupModuleSettings moduleSettings) {
     this.system = node.system();
     this.settings = node.settings();
     this.backup = moduleSettings.backup();
     this.metadataCache = node.metadata();
+    this.lease = new OwnershipLease(backup.leaseMs(), ObjectStoreConnector::nowMs);
     ArchiveSettings archiveSettings = moduleSettings.archive();
     if (archiveSettings == null) {
       layers = null;
@@ -178,11 +179,7 @@ final class ObjectStoreConnector implements FencedObjectStore.Host {
 
   @Override
   public void renewLease(Runnable check) {
-    long now = nowMs();
-    if (now >= leaseExpiryMs) {
-      check.run();
-      leaseExpiryMs = now + backup.leaseMs();
-    }
+    lease.renew(check);
   }
 
   private static long nowMs() {

@@ -6,6 +6,7 @@ import akka.actor.typed.javadsl.ActorContext;
 import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import io.tidemark.internal.backup.catalog.BackupLogReader;
 import io.tidemark.internal.memory.MemoryAccount;
+import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.memory.MemoryCategory;
 import io.tidemark.internal.partition.actor.ReplicaBackups;
@@ -13,6 +14,8 @@ import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.wire.ReplicaMessage;
+import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,10 +34,10 @@ final class ReplicaBackupReader {
   private @Nullable BackupLogReader source;
 
   /**
-   * The memory account for data that was downloaded in advance; null while the replica has no
-   * permission to restore.
+   * The memory accounts for the large and the small objects that were downloaded in advance; empty
+   * while the replica has no permission to restore.
    */
-  private @Nullable MemoryAccount readAhead;
+  private List<MemoryAccount> readAhead = List.of();
 
   /** The read that is using the source on another thread, or null. */
   private ReplicaEffect.@Nullable ReadBackup runningRead;
@@ -53,10 +56,11 @@ final class ReplicaBackupReader {
     if (source == null) {
       throw new IllegalStateException("the first read of a restore must name its backup");
     }
-    if (readAhead == null) {
+    if (readAhead.isEmpty()) {
+      MemoryBudget budget = MemoryBudgetExtension.of(context.getSystem());
       readAhead =
-          MemoryBudgetExtension.of(context.getSystem()).open(MemoryCategory.ARCHIVE, "restores");
-      source.startReadingAhead(readAhead);
+          Stream.generate(() -> budget.open(MemoryCategory.ARCHIVE, "restores")).limit(2).toList();
+      source.startReadingAhead(readAhead.getFirst(), readAhead.getLast());
     }
     runningRead = read;
     BackupLogReader log = source;
@@ -77,7 +81,7 @@ final class ReplicaBackupReader {
    * for permission to continue. Call this after each input.
    */
   void maybeReleaseReadAhead(boolean hasTurn) {
-    if (readAhead != null && !hasTurn && runningRead == null) {
+    if (!readAhead.isEmpty() && !hasTurn && runningRead == null) {
       close();
     }
   }
@@ -92,13 +96,13 @@ final class ReplicaBackupReader {
 
   /** Stops downloading in advance, and releases the memory for it. */
   void close() {
-    if (readAhead != null) {
+    if (!readAhead.isEmpty()) {
       // The source is not thread-safe, so leave it alone while a read uses it.
       if (source != null && runningRead == null) {
         source.stopReadingAhead();
       }
-      readAhead.close();
-      readAhead = null;
+      readAhead.forEach(MemoryAccount::close);
+      readAhead = List.of();
     }
   }
 }

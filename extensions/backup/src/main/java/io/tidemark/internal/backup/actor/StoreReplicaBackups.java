@@ -86,7 +86,8 @@ final class StoreReplicaBackups implements ReplicaBackups {
         };
     context.pipeToSelf(
         store.upload(
-            () -> task.run(source, store.folderOf(partition), clock.timestampForExpiryMs())),
+            source,
+            batches -> task.run(batches, store.folderOf(partition), clock.timestampForExpiryMs())),
         (progress, failure) ->
             new ReplicaBackups.Completed(() -> complete(task, progress, failure)));
   }

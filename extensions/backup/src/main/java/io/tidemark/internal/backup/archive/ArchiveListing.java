@@ -37,6 +37,11 @@ public record ArchiveListing(List<ObjectName> names) {
         range.startOffset() == range.endOffset()
             ? List.of()
             : folder.list(range.startOffset() + 1, Integer.MAX_VALUE);
+    return new ArchiveListing(names).selectOriginalUploads(range);
+  }
+
+  /** Selects the objects that hold the range's records as they were uploaded, without bases. */
+  public CoveringObjects selectOriginalUploads(LogRange range) {
     return new ArchiveListing(
             names.stream().filter(it -> it.base() == null && !it.isDeletionMarker()).toList())
         .selectCovering(range);
@@ -144,6 +149,15 @@ public record ArchiveListing(List<ObjectName> names) {
    * @param newestBackup the partition's offsets and epochs in the newest backup
    */
   public void deleteUnneeded(PartitionFolder folder, LogRange oldestBackup, LogRange newestBackup) {
+    markUnneeded(folder, oldestBackup, newestBackup).forEach(folder::delete);
+  }
+
+  /**
+   * Writes the marker for {@link #deleteUnneeded}, and returns the objects for the caller to
+   * delete.
+   */
+  public List<ObjectName> markUnneeded(
+      PartitionFolder folder, LogRange oldestBackup, LogRange newestBackup) {
     long start = Math.min(oldestBackup.startOffset(), newestBackup.startOffset());
     int epoch = oldestBackup.epochs().latest();
     Base sharedBase = findSharedBase(oldestBackup, newestBackup);
@@ -161,7 +175,7 @@ public record ArchiveListing(List<ObjectName> names) {
         .anyMatch(name -> name.endOffset() <= start || name.firstOffset() < start)) {
       folder.put(marker, List.of());
     }
-    unneeded.forEach(folder::delete);
+    return unneeded;
   }
 
   /**

@@ -1,9 +1,11 @@
 package io.tidemark.internal.backup.archive;
 
+import io.tidemark.internal.backup.archive.format.ArchivedObject;
 import io.tidemark.internal.backup.archive.format.LogRange;
 import io.tidemark.internal.backup.archive.format.ObjectName;
 import io.tidemark.internal.backup.archive.format.PartitionFolder;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.TransferMemory;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -25,6 +27,7 @@ public final class ObjectMergePass {
   private final PartitionFolder folder;
   private final ObjectPrefetcher.Threads threads;
   private final ArchiveListing listing;
+  private final TransferMemory memory;
 
   /** For each replacement object that this pass has read back, whether it was intact. */
   private final Map<ObjectName, Boolean> verified = new HashMap<>();
@@ -35,7 +38,11 @@ public final class ObjectMergePass {
   private boolean hasWritten;
 
   public ObjectMergePass(
-      PartitionFolder folder, ArchiveListing listing, ObjectPrefetcher.Threads threads) {
+      PartitionFolder folder,
+      ArchiveListing listing,
+      ObjectPrefetcher.Threads threads,
+      TransferMemory memory) {
+    this.memory = memory;
     this.folder = folder;
     this.listing = listing;
     this.threads = threads;
@@ -112,7 +119,10 @@ public final class ObjectMergePass {
    * sources still exist, because readers would prefer it to them.
    */
   private boolean verifyReplacement(ObjectName name) {
-    boolean isIntact = tryRead(name, () -> threads.open(folder, List.of(name)).next().verify());
+    boolean isIntact;
+    try (var _ = memory.reserve(Math.min(name.batchBytes(), ArchivedObject.RANGE_BYTES))) {
+      isIntact = tryRead(name, () -> threads.open(folder, List.of(name)).next().verify());
+    }
     if (!isIntact && sourcesStillExist(name)) {
       folder.delete(name);
     }
@@ -138,11 +148,13 @@ public final class ObjectMergePass {
    * source is missing or damaged.
    */
   private void rewrite(List<ObjectName> sources, long fromOffset) {
-    ObjectPrefetcher objects = threads.open(folder, sources);
-    ObjectRewrite rewrite = new ObjectRewrite(fromOffset);
-    if (sources.stream().allMatch(source -> tryRead(source, () -> rewrite.add(objects.next())))) {
-      rewrite.writeTo(folder);
-      hasWritten = true;
+    try (var _ = memory.reserve(sources.stream().mapToLong(ObjectName::batchBytes).sum())) {
+      ObjectPrefetcher objects = threads.open(folder, sources);
+      ObjectRewrite rewrite = new ObjectRewrite(fromOffset);
+      if (sources.stream().allMatch(source -> tryRead(source, () -> rewrite.add(objects.next())))) {
+        rewrite.writeTo(folder);
+        hasWritten = true;
+      }
     }
   }
 

@@ -61,9 +61,16 @@ public record BackupCatalog(ObjectStore store, Function<byte[], MetadataRecord> 
    * newest.
    */
   public List<Backup> list() {
-    return matching(CLUSTER, store.listFolders(""))
-        .flatMap(it -> list(UUID.fromString(it.group(1))).stream())
+    return clusters().stream()
+        .flatMap(it -> list(it).stream())
         .sorted(Comparator.comparingLong(Backup::timeMs))
+        .toList();
+  }
+
+  /** Lists the clusters that have a folder in the store. */
+  public List<UUID> clusters() {
+    return matching(CLUSTER, store.listFolders(""))
+        .map(it -> UUID.fromString(it.group(1)))
         .toList();
   }
 

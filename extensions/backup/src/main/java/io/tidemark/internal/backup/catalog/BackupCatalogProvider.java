@@ -1,6 +1,8 @@
 package io.tidemark.internal.backup.catalog;
 
 import io.tidemark.internal.backup.archive.ObjectPrefetcher;
+import io.tidemark.internal.backup.archive.store.ParallelRequests;
+import io.tidemark.internal.backup.archive.store.TransferMemory;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 
 /**
@@ -33,5 +35,15 @@ public interface BackupCatalogProvider {
    */
   default ObjectPrefetcher.Threads prefetchThreads() {
     return ObjectPrefetcher.Threads.NONE;
+  }
+
+  /** Returns how to send requests for many partitions. By default, they are sent one at a time. */
+  default ParallelRequests parallelRequests() {
+    return ParallelRequests.SEQUENTIAL;
+  }
+
+  /** Returns the memory that the concurrent merges of small objects share. */
+  default TransferMemory mergeMemory() {
+    return TransferMemory.unlimited();
   }
 }

@@ -55,6 +55,12 @@ public final class BackupLogReader {
   private final PartitionId partition;
   private final RangePrefetcher largeObjects;
 
+  /** The account for small objects that are read ahead; null while reading ahead is disabled. */
+  private @Nullable MemoryAccount smallObjectMemory;
+
+  /** Downloads the small objects of the following events, or is null. */
+  private @Nullable ObjectPrefetcher smallObjects;
+
   /** The result of the last successful listing, or null before the first. */
   private @Nullable Listing lastListing;
 
@@ -80,14 +86,26 @@ public final class BackupLogReader {
     this.largeObjects = new RangePrefetcher(catalogs.prefetchThreads());
   }
 
-  /** Allows downloading the batches of later events in advance, as far as the account has room. */
-  public void startReadingAhead(MemoryAccount memory) {
-    largeObjects.start(memory);
+  /**
+   * Allows downloading the batches of later events in advance, as far as the accounts have room.
+   */
+  public void startReadingAhead(MemoryAccount forLargeObjects, MemoryAccount forSmallObjects) {
+    largeObjects.start(forLargeObjects);
+    smallObjectMemory = forSmallObjects;
   }
 
   /** Frees what was read ahead. From now on, no batches stay in memory between two events. */
   public void stopReadingAhead() {
     largeObjects.stop();
+    discardSmallObjects();
+    smallObjectMemory = null;
+  }
+
+  private void discardSmallObjects() {
+    if (smallObjects != null) {
+      smallObjects.cancel();
+      smallObjects = null;
+    }
   }
 
   /** Returns the ID that a restored partition has in the backup. */
@@ -148,6 +166,7 @@ public final class BackupLogReader {
     for (int attempt = 1; ; attempt++) {
       try {
         if (lastListing == null || attempt > 1) {
+          discardSmallObjects();
           lastListing = listObjects();
         }
         return eventAfter(log, lastListing);
@@ -238,7 +257,7 @@ public final class BackupLogReader {
           Objects.requireNonNull(cover.objectAt(fromOffset), "the listing has no gaps");
       return batchesIn(cover, large, largeObjects.read(folder, cover, fromOffset), fromOffset);
     }
-    ObjectPrefetcher objects = catalogs.prefetchThreads().open(folder, small);
+    ObjectPrefetcher objects = prefetcherFor(folder, cover, small);
     List<RecordBatch> batches = new ArrayList<>();
     try {
       long next = fromOffset;
@@ -250,6 +269,8 @@ public final class BackupLogReader {
         next = name.endOffset();
       }
     } catch (ObjectStoreException e) {
+      // The other requests have probably failed too, and must not fail the retry.
+      discardSmallObjects();
       // Return the batches read so far, so that the restore progresses even if the store fails
       // often. The next read retries the failed object.
       if (batches.isEmpty()) {
@@ -257,6 +278,27 @@ public final class BackupLogReader {
       }
     }
     return batches;
+  }
+
+  /**
+   * Returns a prefetcher that begins with these objects, and goes on if reading ahead is enabled.
+   */
+  private ObjectPrefetcher prefetcherFor(
+      PartitionFolder folder, CoveringObjects cover, List<ObjectName> wanted) {
+    MemoryAccount memory = smallObjectMemory;
+    if (memory == null) {
+      return catalogs.prefetchThreads().open(folder, wanted);
+    }
+    if (smallObjects == null || !smallObjects.isNext(wanted.getFirst())) {
+      discardSmallObjects();
+      List<ObjectName> rest =
+          cover.objects().stream()
+              .dropWhile(it -> !it.equals(wanted.getFirst()))
+              .filter(it -> it.batchBytes() <= ArchivedObject.RANGE_BYTES)
+              .toList();
+      smallObjects = catalogs.prefetchThreads().open(folder, rest).chargedTo(memory);
+    }
+    return smallObjects;
   }
 
   private static List<ObjectName> smallObjectsAt(CoveringObjects cover, long fromOffset) {

@@ -27,6 +27,9 @@ public final class FencedObjectStore implements ObjectStore {
           + " one is fenced, and uploads nothing. One of them runs on a copy of the other's"
           + " directories. Stop this cluster, and give it an ID of its own with 'tidemark quorum fork'";
 
+  /** How far back a check looks first. The metadata's newest token may not be in the store yet. */
+  private static final long RECENT_TOKENS_MS = 5 * 60_000;
+
   /** What the store needs from the node that it runs on. */
   public interface Host {
     MetadataImage image();
@@ -104,7 +107,10 @@ public final class FencedObjectStore implements ObjectStore {
     }
     host.renewLease(
         () -> {
-          StoreOwnership.FencingToken latestToken = tokenFolder().list().highestToken();
+          StoreOwnership.FencingToken latestToken =
+              tokenFolder()
+                  .listFrom(ownership().currentToken().number() - RECENT_TOKENS_MS)
+                  .highestToken();
           if (latestToken == null || latestToken.term() != ownership().currentToken().term()) {
             throw notOwnerException();
           }
@@ -141,6 +147,12 @@ public final class FencedObjectStore implements ObjectStore {
   public void delete(String name) {
     checkMayChange(name);
     store.delete(name);
+  }
+
+  @Override
+  public void deleteWithoutHistory(String name) {
+    checkMayChange(name);
+    store.deleteWithoutHistory(name);
   }
 
   @Override

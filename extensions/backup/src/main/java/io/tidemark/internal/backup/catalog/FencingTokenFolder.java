@@ -66,9 +66,27 @@ public record FencingTokenFolder(ObjectStore store, @Nullable UUID cluster) {
   }
 
   public Listing list() {
+    return listAfter("");
+  }
+
+  /**
+   * Lists the notes, and the tokens from this number on, or all tokens if there is no such token.
+   * The highest token is thus the same as in a full listing. A versioned bucket that may not remove
+   * its delete markers does not have to step over those of all earlier tokens.
+   */
+  public Listing listFrom(long number) {
+    if (number <= 0) {
+      return list();
+    }
+    // The names of notes begin with a letter, and so sort after all tokens.
+    Listing recent = listAfter(String.format(Locale.ROOT, "%s%018d", path(), number));
+    return recent.tokens().isEmpty() ? list() : recent;
+  }
+
+  private Listing listAfter(String startAfter) {
     List<FencingToken> tokens = new ArrayList<>();
     List<String> notes = new ArrayList<>();
-    for (String name : store.list(path(), "", Integer.MAX_VALUE)) {
+    for (String name : store.list(path(), startAfter, Integer.MAX_VALUE)) {
       Matcher token = TOKEN_NAME.matcher(name);
       if (token.matches()) {
         tokens.add(
@@ -91,8 +109,8 @@ public record FencingTokenFolder(ObjectStore store, @Nullable UUID cluster) {
     }
     listing.tokens().stream()
         .limit(Math.max(0, listing.tokens().size() - KEPT_TOKENS))
-        .forEach(it -> store.delete(nameOf(it)));
-    listing.notes().forEach(it -> store.delete(path() + it));
+        .forEach(it -> store.deleteWithoutHistory(nameOf(it)));
+    listing.notes().forEach(it -> store.deleteWithoutHistory(path() + it));
   }
 
   /**

@@ -6,7 +6,9 @@ import io.tidemark.common.Backup;
 import io.tidemark.internal.backup.archive.ArchiveListing;
 import io.tidemark.internal.backup.archive.format.LogRange;
 import io.tidemark.internal.backup.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.archive.store.ParallelRequests;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
+import io.tidemark.internal.backup.catalog.BackupCatalogProvider;
 import io.tidemark.internal.backup.catalog.BackupExpiryConstraints;
 import io.tidemark.internal.backup.catalog.BackupManifest;
 import io.tidemark.internal.backup.context.BackupHealth;
@@ -17,7 +19,8 @@ import io.tidemark.internal.protocol.PartitionId;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.UUID;
+import java.util.function.Predicate;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 final class BackupExpiry {
   private static final long MAX_INTERVAL_MS = HOURS.toMillis(1);
 
+  /** How many manifests are deleted at once. They stay in memory, in case one must be put back. */
+  private static final int MANIFESTS_AT_ONCE = 8;
+
   /**
    * The outcome of one run.
    *
@@ -48,6 +54,9 @@ final class BackupExpiry {
   private boolean running;
   private long nextRunMs;
   private @Nullable BackupManifest oldest;
+
+  /** The backups of the last run that has deleted all unneeded objects, or null. */
+  private @Nullable RetainedBackups cleaned;
 
   BackupExpiry(BackupPort port, BackupSettings settings, BackupHealth health) {
     this.port = port;
@@ -72,16 +81,19 @@ final class BackupExpiry {
       return;
     }
     long wallClockMs = port.wallClockMs();
+    RetainedBackups earlier = cleaned;
     running = true;
     nextRunMs =
         port.nowMs()
             + Math.min(
                 MAX_INTERVAL_MS, Math.max(settings.intervalMs(), settings.retentionMs() / 10));
     port.offload(
-        catalogs ->
-            deleteExpired(catalogs.catalogAt(""), newest, wallClockMs, settings.retentionMs()),
+        catalogs -> deleteExpired(catalogs, newest, earlier, wallClockMs, settings.retentionMs()),
         result -> {
           oldest = result.oldest();
+          if (oldest != null) {
+            cleaned = new RetainedBackups(oldest, newest);
+          }
           running = false;
           health.clearProblem(ProblemSource.EXPIRY);
           if (result.deletedBackups() > 0) {
@@ -102,11 +114,18 @@ final class BackupExpiry {
    * Deletes the expired backups and their objects. This method blocks. If it is interrupted, the
    * next run completes the work.
    *
+   * @param earlier the backups of the last complete run, or null
    * @param nowMs the time in ms since 1970. Retention counts back from the newest backup if that is
    *     earlier, so that a cluster that cannot take backups keeps those that it has
    */
   static Result deleteExpired(
-      BackupCatalog catalog, BackupManifest newest, long nowMs, long ownRetentionMs) {
+      BackupCatalogProvider catalogs,
+      BackupManifest newest,
+      @Nullable RetainedBackups earlier,
+      long nowMs,
+      long ownRetentionMs) {
+    BackupCatalog catalog = catalogs.catalogAt("");
+    ParallelRequests parallel = catalogs.parallelRequests();
     Backup last = newest.backup();
     BackupExpiryConstraints constraints = new BackupExpiryConstraints(catalog, last.clusterId());
     long retentionMs =
@@ -127,21 +146,24 @@ final class BackupExpiry {
       return new Result(0, null);
     }
     long keptId = oldest.backup().id();
-    for (Backup backup : old) {
-      BackupManifest deleted = catalog.readIfIntact(backup);
-      catalog.delete(backup);
+    for (int from = 0; from < old.size(); from += MANIFESTS_AT_ONCE) {
+      List<Backup> group = old.subList(from, Math.min(old.size(), from + MANIFESTS_AT_ONCE));
+      List<Optional<BackupManifest>> deleted =
+          parallel.map(group, it -> Optional.ofNullable(catalog.readIfIntact(it)));
+      parallel.forEach(group, catalog::delete);
       // Another cluster may have just pinned this backup for a restore. It pins before it reads the
       // manifest, so either it notices the deletion, or this check sees the pin and puts the
       // manifest back.
       if (constraints.lowestPinnedBackupId(last) < keptId) {
-        Optional.ofNullable(deleted).ifPresent(catalog::write);
-        return new Result(old.indexOf(backup), null);
+        parallel.forEach(deleted, it -> it.ifPresent(catalog::write));
+        return new Result(from, null);
       }
     }
-    catalog.listPartial(last.clusterId()).stream()
-        .filter(it -> it.id() < keptId)
-        .forEach(catalog::deletePartial);
-    deleteObjects(catalog, oldest, newest);
+    parallel.forEach(
+        catalog.listPartial(last.clusterId()).stream().filter(it -> it.id() < keptId).toList(),
+        catalog::deletePartial);
+    RetainedBackups retained = new RetainedBackups(oldest, newest);
+    deleteObjects(catalogs, oldest, newest, id -> retained.needsVisit(id, earlier, ownRetentionMs));
     return new Result(old.size(), oldest);
   }
 
@@ -150,19 +172,42 @@ final class BackupExpiry {
    * topics that were deleted before the oldest.
    */
   private static void deleteObjects(
-      BackupCatalog catalog, BackupManifest oldest, BackupManifest newest) {
-    UUID cluster = newest.backup().clusterId();
-    for (PartitionId id : catalog.partitions(cluster)) {
-      PartitionFolder folder = catalog.folder(cluster, id);
-      BackupManifest.PartitionRange first = oldest.partitions().get(id);
-      if (first != null) {
-        LogRange last = newest.partitions().getOrDefault(id, first).range();
-        ArchiveListing.list(folder).deleteUnneeded(folder, first.range(), last);
-      } else if (oldest.metadata().isDeleted(id)
-          // Keep the objects if a forced quorum recovery has undone the topic's deletion.
-          && !newest.metadata().topicsById().containsKey(id.topicId())) {
-        catalog.store().list(folder.path(), "", Integer.MAX_VALUE).forEach(catalog.store()::delete);
-      }
+      BackupCatalogProvider catalogs,
+      BackupManifest oldest,
+      BackupManifest newest,
+      Predicate<PartitionId> hasChanged) {
+    BackupCatalog catalog = catalogs.catalogAt("");
+    ParallelRequests parallel = catalogs.parallelRequests();
+    List<PartitionId> partitions =
+        catalog.partitions(newest.backup().clusterId()).stream()
+            .filter(id -> !oldest.partitions().containsKey(id) || hasChanged.test(id))
+            .toList();
+    // Work in groups, so that the names of all objects are never in memory at once.
+    for (List<PartitionId> group :
+        partitions.stream()
+            .gather(Gatherers.windowFixed(ParallelRequests.MAX_IN_FLIGHT))
+            .toList()) {
+      List<List<String>> unneeded =
+          parallel.map(group, id -> findUnneeded(catalog, id, oldest, newest));
+      parallel.forEach(unneeded.stream().flatMap(List::stream).toList(), catalog.store()::delete);
     }
+  }
+
+  /** Returns the full names of the partition's objects that can be deleted. This method blocks. */
+  private static List<String> findUnneeded(
+      BackupCatalog catalog, PartitionId id, BackupManifest oldest, BackupManifest newest) {
+    PartitionFolder folder = catalog.folder(newest.backup().clusterId(), id);
+    BackupManifest.PartitionRange first = oldest.partitions().get(id);
+    if (first != null) {
+      LogRange last = newest.partitions().getOrDefault(id, first).range();
+      return ArchiveListing.list(folder).markUnneeded(folder, first.range(), last).stream()
+          .map(name -> folder.path() + name)
+          .toList();
+    }
+    // Keep the objects if a forced quorum recovery has undone the topic's deletion.
+    boolean isGone =
+        oldest.metadata().isDeleted(id)
+            && !newest.metadata().topicsById().containsKey(id.topicId());
+    return isGone ? catalog.store().list(folder.path(), "", Integer.MAX_VALUE) : List.of();
   }
 }

@@ -117,7 +117,7 @@ final class BackupScrubber {
         bytes += name.batchBytes();
         if (!DamagedObjects.isIntact(folder, name)
             && new DamagedObjects(catalog.store(), cluster).checkAndRecord(folder.path() + name)) {
-          losses.add(PendingManifest.describeDamage(folder, name));
+          losses.add(PartitionListing.describeDamage(folder, name));
         }
         objects.remove();
       } else if (!partitions.isEmpty()) {

@@ -15,9 +15,11 @@ import io.tidemark.internal.backup.context.BackupResponses;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
 import io.tidemark.internal.backup.ownership.StoreFolderOwnership;
+import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.BackupStatus;
 import io.tidemark.internal.protocol.metadata.RestoreState;
+import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 import java.util.function.BooleanSupplier;
@@ -97,15 +99,21 @@ public final class ContinuousBackup {
   }
 
   /**
-   * Starts a backup now. The returned supplier gives the current response each time the client
-   * polls.
+   * Starts a backup now, which lists all objects that it needs. The returned supplier gives the
+   * current response each time the client polls.
    */
   public Supplier<ControllerResponse> takeBackup() {
+    return takeBackupChecking(port.image().partitions().keySet());
+  }
+
+  /** Like {@link #takeBackup}, but lists only the new objects of partitions other than these. */
+  public Supplier<ControllerResponse> takeBackupChecking(Collection<PartitionId> partitions) {
     if (!settings.enabled()) {
       return () ->
           new ControllerResponse.Failed(ErrorCode.INVALID_CONFIG, BackupSettings.NO_STORE_MESSAGE);
     }
     requestUrgentBackup();
+    manifestWriter.requireFullListingOf(partitions);
     merges.handleBackupRequested();
     long attempt = awaitedAttempt;
     Supplier<@Nullable String> failure = health.nextFailure();

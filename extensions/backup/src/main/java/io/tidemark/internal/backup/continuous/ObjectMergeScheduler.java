@@ -17,7 +17,6 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
-import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -27,16 +26,19 @@ import org.jspecify.annotations.Nullable;
  * uploads create many small objects, which make restores slow. An {@link ObjectMergePass} merges
  * those of one partition, and drops records that no backup needs any more.
  *
- * <p>All partitions are visited after old backups have expired, so that deleted records also leave
- * the store. In between, only partitions with new records are visited. The objects that a merge has
- * replaced are deleted in a second pass up to 30 seconds later, so that a concurrent listing of the
- * store does not miss both the old and the new objects.
+ * <p>A round also begins after old backups have expired, so that deleted records leave the store.
+ * It skips the idle partitions ({@link RetainedBackups}). The objects that a merge has replaced are
+ * deleted in a second pass up to 30 seconds later, so that a concurrent listing of the store does
+ * not miss both the old and the new objects.
  */
 public final class ObjectMergeScheduler {
   private static final int UPLOADS_PER_ROUND = 12;
 
-  /** The maximum number of concurrent merge passes, each of which holds an object in memory. */
-  private static final int MAX_CONCURRENT_PASSES = 2;
+  /**
+   * The maximum number of concurrent merge passes. At 200 ms for each request, they merge an hour's
+   * uploads of 10,000 partitions in about 20 minutes. Their memory has a separate limit.
+   */
+  private static final int MAX_CONCURRENT_PASSES = 32;
 
   /** How long replaced objects stay, so that no listing misses both them and their replacement. */
   private static final long GRACE_MS = 30_000;
@@ -108,10 +110,7 @@ public final class ObjectMergeScheduler {
           oldestBackup != null
               && (oldest == null || !oldest.backup().equals(oldestBackup.backup()));
       if (!isSecondPass && (hasExpired || newest == null || port.nowMs() >= nextRoundMs)) {
-        beginRound(
-            oldestBackup,
-            newestBackup,
-            hasExpired || newest == null ? Map.of() : newest.partitions());
+        beginRound(oldestBackup, newestBackup);
       }
     }
     while (runningPasses < MAX_CONCURRENT_PASSES && !queue.isEmpty()) {
@@ -119,16 +118,10 @@ public final class ObjectMergeScheduler {
     }
   }
 
-  /**
-   * Queues the partitions of both backups for merging.
-   *
-   * @param visited the offset ranges in the previous round. A partition whose range is unchanged is
-   *     skipped, unless it has work left
-   */
-  private void beginRound(
-      @Nullable BackupManifest oldestBackup,
-      BackupManifest newestBackup,
-      Map<PartitionId, BackupManifest.PartitionRange> visited) {
+  /** Queues the partitions of both backups that have changed or have work left. */
+  private void beginRound(@Nullable BackupManifest oldestBackup, BackupManifest newestBackup) {
+    RetainedBackups earlier = newest == null ? null : new RetainedBackups(oldest, newest);
+    RetainedBackups current = new RetainedBackups(oldestBackup, newestBackup);
     nextRoundMs = port.nowMs() + UPLOADS_PER_ROUND * settings.uploadIntervalMs();
     oldest = oldestBackup;
     newest = newestBackup;
@@ -139,8 +132,7 @@ public final class ObjectMergeScheduler {
     all.removeIf(
         partition ->
             !unfinished.contains(partition)
-                && visited.containsKey(partition)
-                && visited.get(partition).equals(newestBackup.partitions().get(partition)));
+                && !current.needsVisit(partition, earlier, settings.retentionMs()));
     unfinished.clear();
     queue.addAll(all);
     clearProblemIfDone();
@@ -158,7 +150,10 @@ public final class ObjectMergeScheduler {
         catalogs -> {
           PartitionFolder folder = catalogs.catalogAt("").folder(last.backup().clusterId(), id);
           return new ObjectMergePass(
-                  folder, ArchiveListing.list(folder), catalogs.prefetchThreads())
+                  folder,
+                  ArchiveListing.list(folder),
+                  catalogs.prefetchThreads(),
+                  catalogs.mergeMemory())
               .run(first == null ? null : first.range(), last.requirePartition(id).range(), policy);
         },
         hasWritten -> {

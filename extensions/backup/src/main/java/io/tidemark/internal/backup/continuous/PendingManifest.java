@@ -1,19 +1,20 @@
 package io.tidemark.internal.backup.continuous;
 
-import io.tidemark.internal.backup.archive.ArchiveListing;
-import io.tidemark.internal.backup.archive.CoveringObjects;
 import io.tidemark.internal.backup.archive.format.LogRange;
-import io.tidemark.internal.backup.archive.format.ObjectName;
-import io.tidemark.internal.backup.archive.format.PartitionFolder;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupManifest;
+import io.tidemark.internal.backup.continuous.PartitionListing.Finding;
+import io.tidemark.internal.backup.continuous.PartitionListing.LostRecords;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
-import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,22 +22,13 @@ import org.jspecify.annotations.Nullable;
  * uploaded yet. It tracks the partitions that are still missing, and writes the manifest to the
  * object store when none is left. Use it from one thread at a time.
  *
- * <p>Completeness is judged by listing the store rather than by asking the partition leaders, which
- * would not know if an uploaded object had been lost.
+ * <p>Completeness is judged by listing the store ({@link ManifestCheck}) rather than by asking the
+ * partition leaders, which would not know if an uploaded object had been lost.
  */
 final class PendingManifest {
-
   /**
-   * Records that were uploaded earlier, but whose object is now missing or corrupt.
-   *
-   * @param damagedObject the full name of their object; null if it is missing
-   */
-  record LostRecords(
-      PartitionId partition, long offset, @Nullable String damagedObject, String description) {}
-
-  /**
-   * The manifest. {@link #tryComplete} may remove deleted topics from it, and add ranges from the
-   * previous backup for unavailable partitions.
+   * The manifest. It may lose deleted topics, and gain ranges from the previous backup for
+   * unavailable partitions.
    */
   private BackupManifest manifest;
 
@@ -50,9 +42,13 @@ final class PendingManifest {
   final List<PartitionId> unavailable;
 
   private final Set<PartitionId> missing;
-  private final List<LostRecords> losses = new ArrayList<>();
-  private boolean listsAll;
-  private Set<String> damaged = Set.of();
+
+  /** The missing partitions that the last check has listed, each with what it lacks. */
+  private final Map<PartitionId, Finding> findings = new LinkedHashMap<>();
+
+  /** The partitions whose leaders have confirmed a request to upload this manifest's records. */
+  private final Set<PartitionId> requested = new HashSet<>();
+
   private boolean hasTriedPartial;
 
   PendingManifest(BackupManifest manifest, long attempt, long commitPauseMs) {
@@ -78,9 +74,52 @@ final class PendingManifest {
     return List.copyOf(missing);
   }
 
+  boolean isMissing(PartitionId id) {
+    return missing.contains(id);
+  }
+
+  LogRange rangeOf(PartitionId id) {
+    return manifest.requirePartition(id).range();
+  }
+
+  /** Returns up to this many missing partitions that the current check has not listed. */
+  List<PartitionId> unlistedPartitions(int limit) {
+    return missing.stream().filter(it -> !findings.containsKey(it)).limit(limit).toList();
+  }
+
+  /** Returns the partitions in which the current check has found records yet to be uploaded. */
+  List<PartitionId> waitingPartitions() {
+    return findings.keySet().stream()
+        .filter(it -> findings.get(it) instanceof Finding.Waiting)
+        .toList();
+  }
+
+  /**
+   * Returns the partitions whose leaders must be asked to upload now. Others are spared, because a
+   * leader that is asked for records that it has already uploaded lists its folder again.
+   */
+  List<PartitionId> partitionsToRequest(@Nullable BackupManifest lastBackup) {
+    return missing.stream()
+        .filter(
+            id ->
+                findings.containsKey(id)
+                    || !(requested.contains(id) || addsNothingTo(lastBackup, id)))
+        .toList();
+  }
+
+  /** Returns whether the partition has no records beyond those of the backup, which may be null. */
+  boolean addsNothingTo(@Nullable BackupManifest backup, PartitionId id) {
+    return PartitionListing.addsNothing(RetainedBackups.rangeIn(backup, id), rangeOf(id));
+  }
+
+  void recordUploadRequest(PartitionId id) {
+    requested.add(id);
+  }
+
   /** Returns those losses from the last check that also affect the given later manifest. */
   List<LostRecords> lossesOf(BackupManifest later) {
-    return losses.stream()
+    return findings.values().stream()
+        .flatMap(it -> it instanceof Finding.Lost lost ? lost.losses().stream() : Stream.empty())
         .filter(
             loss ->
                 later.partitions().containsKey(loss.partition())
@@ -89,44 +128,54 @@ final class PendingManifest {
         .toList();
   }
 
-  /**
-   * Makes future checks list all objects that the manifest needs, instead of assuming that the
-   * previous backup's objects still exist.
-   */
-  void requireFullListing(Set<String> damagedObjects) {
-    if (!listsAll || !damaged.containsAll(damagedObjects)) {
-      listsAll = true;
-      missing.addAll(manifest.partitions().keySet());
+  /** Forgets that the records of these partitions were found. */
+  void checkAgain(Set<PartitionId> partitions) {
+    manifest.partitions().keySet().stream().filter(partitions::contains).forEach(missing::add);
+  }
+
+  /** Forgets what the last check has found to be lacking. */
+  void beginCheck() {
+    findings.clear();
+  }
+
+  void record(PartitionId id, Finding finding) {
+    switch (finding) {
+      case Finding.Stored _ -> {
+        missing.remove(id);
+        findings.remove(id);
+      }
+      case Finding.Waiting _, Finding.Lost _ -> findings.put(id, finding);
+      case Finding.Unknown _ -> {}
     }
-    damaged = damagedObjects;
+  }
+
+  /**
+   * Drops the deleted topics that lack records and are not in the previous backup. A topic's
+   * uploads stop when it is deleted, so short-lived topics could otherwise prevent all backups.
+   */
+  void dropDeletedTopics(@Nullable BackupManifest lastBackup, MetadataImage currentImage) {
+    List<PartitionId> dropped =
+        findings.keySet().stream()
+            .filter(currentImage::isDeleted)
+            .filter(
+                id ->
+                    lastBackup == null
+                        || !lastBackup.metadata().topicsById().containsKey(id.topicId()))
+            .toList();
+    if (!dropped.isEmpty()) {
+      manifest = manifest.withoutTopicsOf(dropped);
+      missing.retainAll(manifest.partitions().keySet());
+      findings.keySet().retainAll(missing);
+    }
   }
 
   /**
    * Writes the manifest if the store has all of its records, and returns whether it did. This
    * method blocks.
    *
-   * <p>A topic's uploads stop when it is deleted. A deleted topic that is not in the previous
-   * backup is therefore dropped from the manifest, or short-lived topics could prevent all backups.
-   *
    * @param lastBackup the last complete manifest; null for none
    */
-  boolean tryComplete(
-      BackupCatalog catalog, @Nullable BackupManifest lastBackup, MetadataImage currentImage) {
-    losses.clear();
-    for (PartitionId id : missingPartitions()) {
-      int lostBefore = losses.size();
-      if (isStored(id, catalog, lastBackup)) {
-        missing.remove(id);
-      } else if (currentImage.isDeleted(id)
-          && (lastBackup == null
-              || !lastBackup.metadata().topicsById().containsKey(id.topicId()))) {
-        manifest = manifest.withoutTopicsOf(List.of(id));
-        missing.remove(id);
-      } else if (losses.size() == lostBefore) {
-        // The partition is waiting for an upload, so listing the others would be wasted.
-        return false;
-      }
-    }
+  boolean tryComplete(BackupCatalog catalog, @Nullable BackupManifest lastBackup) {
     if (!missing.isEmpty()) {
       return false;
     }
@@ -143,19 +192,22 @@ final class PendingManifest {
         return true;
       }
     }
-    writePartial(catalog, lastBackup);
+    writePartial(catalog);
     return false;
   }
 
+  boolean hasTriedPartial() {
+    return hasTriedPartial;
+  }
+
   /**
-   * Writes a partial manifest of the topics that are completely in the store, at most once. This
-   * method blocks.
+   * Writes a partial manifest of the topics that were completely found in the store, at most once.
+   * This method blocks.
    */
-  void writePartial(BackupCatalog catalog, @Nullable BackupManifest lastBackup) {
+  void writePartial(BackupCatalog catalog) {
     if (hasTriedPartial) {
       return;
     }
-    missing.removeIf(it -> isStored(it, catalog, lastBackup));
     BackupManifest partial = manifest.withoutTopicsOf(missing).withoutTopicsOf(unavailable);
     // A partial manifest must include the transactions topic, because restoring a single topic
     // needs the outcomes of its transactions.
@@ -167,69 +219,5 @@ final class PendingManifest {
       catalog.writePartial(partial);
     }
     hasTriedPartial = true;
-  }
-
-  /**
-   * Returns whether the store has all of the partition's records for this manifest, in objects that
-   * are not known to be corrupt. Records any losses that it finds.
-   */
-  private boolean isStored(
-      PartitionId id, BackupCatalog catalog, @Nullable BackupManifest lastBackup) {
-    BackupManifest.PartitionRange part = manifest.partitions().get(id);
-    if (part == null || part.range().startOffset() == part.range().endOffset()) {
-      return true;
-    }
-    LogRange range = part.range();
-    PartitionFolder folder = catalog.folder(manifest.backup().clusterId(), id);
-    BackupManifest.PartitionRange before =
-        lastBackup == null ? null : lastBackup.partitions().get(id);
-    boolean wasStored = before != null && isContinuationStored(before.range(), range, folder);
-    if (wasStored && !listsAll) {
-      return true;
-    }
-    CoveringObjects cover = ArchiveListing.list(folder).selectCovering(range);
-    List<ObjectName> corrupt =
-        damaged.isEmpty()
-            ? List.of()
-            : cover.objects().stream().filter(it -> damaged.contains(folder.path() + it)).toList();
-    for (ObjectName name : corrupt) {
-      long offset = Math.max(name.firstOffset(), cover.startOffset());
-      losses.add(new LostRecords(id, offset, folder.path() + name, describeDamage(folder, name)));
-    }
-    if (wasStored && !cover.isComplete()) {
-      long offset = cover.firstMissingFrom(cover.startOffset());
-      losses.add(
-          new LostRecords(
-              id,
-              offset,
-              null,
-              String.valueOf(folder.missingOffsetException(offset).getMessage())));
-    }
-    return cover.isComplete() && corrupt.isEmpty();
-  }
-
-  static String describeDamage(PartitionFolder folder, ObjectName name) {
-    return "the object %s is damaged".formatted(folder.store().urlOf(folder.path() + name));
-  }
-
-  /**
-   * Returns whether the range continues an already stored range, and the additional records are in
-   * the store too. Only the objects after the stored range are listed, and none for an idle
-   * partition.
-   */
-  private static boolean isContinuationStored(
-      LogRange stored, LogRange range, PartitionFolder folder) {
-    long from = Math.max(stored.endOffset(), range.startOffset());
-    if (range.startOffset() < stored.startOffset() || range.endOffset() < from) {
-      return false;
-    }
-    if (from > range.startOffset()
-        && range.epochs().epochAt(from - 1) != stored.epochs().epochAt(from - 1)) {
-      // The log has diverged from the stored range, for example in an unclean election.
-      return false;
-    }
-    return ArchiveListing.listOriginalUploads(
-            new LogRange(from, range.endOffset(), range.epochs()), folder)
-        .isComplete();
   }
 }

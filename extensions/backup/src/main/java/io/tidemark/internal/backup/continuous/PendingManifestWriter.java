@@ -1,7 +1,5 @@
 package io.tidemark.internal.backup.continuous;
 
-import static java.util.concurrent.TimeUnit.HOURS;
-
 import io.tidemark.common.Backup;
 import io.tidemark.common.BackupProgress;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
@@ -12,19 +10,20 @@ import io.tidemark.internal.backup.context.BackupHealth.ProblemSource;
 import io.tidemark.internal.backup.context.BackupPort;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.backup.context.ReplicaRequestRounds;
-import io.tidemark.internal.backup.continuous.PendingManifest.LostRecords;
+import io.tidemark.internal.backup.continuous.PartitionListing.LostRecords;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.BackupRequest.UploadRecords;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.protocol.replica.BackupResponse.UploadProgress;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.Consumer;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,19 +48,16 @@ final class PendingManifestWriter {
   private static final long MAX_CHECK_PAUSE_MS = 10_000;
 
   /**
-   * How long new backups may assume that earlier objects still exist before all objects are listed
-   * again.
-   */
-  private static final long LIST_ALL_INTERVAL_MS = HOURS.toMillis(1);
-
-  /**
    * The result of checking the pending manifests against the store.
    *
    * @param previousBackup the last backup before this check, or null
    * @param complete the newest manifest that this check has completed, or null
+   * @param isCutShort whether the next check should follow at once
    */
   private record CheckResult(
-      @Nullable BackupManifest previousBackup, @Nullable PendingManifest complete) {}
+      @Nullable BackupManifest previousBackup,
+      @Nullable PendingManifest complete,
+      boolean isCutShort) {}
 
   private final BackupPort port;
   private final ReplicaRequestRounds rounds;
@@ -70,7 +66,17 @@ final class PendingManifestWriter {
   private final List<PendingManifest> pending = new ArrayList<>();
   private boolean checking;
   private long lastCheckMs;
-  private long nextFullListingMs;
+  private boolean wasCutShort;
+  private boolean hadLosses;
+  private boolean distrustsAll = true;
+  private final HourlyListing hourlyListing = new HourlyListing();
+
+  /** During a check, only the background thread uses this field. */
+  private final DistrustedPartitions distrusted = new DistrustedPartitions();
+
+  /** The partitions that the next check adds to the distrusted ones. */
+  private final Set<PartitionId> toDistrust = new HashSet<>();
+
   private int lastRequestCount;
 
   private long lastCompletedAttempt;
@@ -129,11 +135,17 @@ final class PendingManifestWriter {
   }
 
   /**
-   * Lists all objects in each check until this attempt or a later one completes, because earlier
-   * attempts may rely on an object that has since been lost.
+   * Makes the next backup list all objects, because one may have been lost. A problem of the last
+   * backup stays in the status until this attempt or a later one completes.
    */
   void requireFullListingUntil(long attempt) {
     firstTrustedAttempt = attempt;
+    distrustsAll = true;
+  }
+
+  /** Makes the next backup list all objects of these partitions. */
+  void requireFullListingOf(Collection<PartitionId> partitions) {
+    toDistrust.addAll(partitions);
   }
 
   /**
@@ -152,8 +164,8 @@ final class PendingManifestWriter {
         newest < firstUrgentAttempt
             ? Math.min(MAX_CHECK_PAUSE_MS, settings.intervalMs() / 6)
             : settings.roundMs(lastRequestCount) / 2;
-    if (newest > lastCheckedAttempt || port.nowMs() >= lastCheckMs + pauseMs) {
-      checkStore(List.copyOf(pending), newest >= firstUrgentAttempt);
+    if (wasCutShort || newest > lastCheckedAttempt || port.nowMs() >= lastCheckMs + pauseMs) {
+      checkStore(List.copyOf(pending), firstUrgentAttempt);
     }
   }
 
@@ -161,72 +173,80 @@ final class PendingManifestWriter {
    * Writes, in the background, each manifest whose records are all in the store. If the manifests
    * have been stuck for long, writes a partial backup instead.
    */
-  private void checkStore(List<PendingManifest> manifests, boolean isUrgent) {
+  private void checkStore(List<PendingManifest> manifests, long firstUrgentAttempt) {
     PendingManifest newest = manifests.get(manifests.size() - 1);
     BackupManifest cachedBackup = lastBackup;
     MetadataImage image = port.image();
-    boolean listsAll =
-        isUrgent || lastCompletedAttempt < firstTrustedAttempt || port.nowMs() >= nextFullListingMs;
+    boolean isUrgent = newest.attempt >= firstUrgentAttempt;
     boolean isNew = newest.attempt > lastCheckedAttempt;
     boolean isStuck =
         newest.manifest().backup().id() - manifests.get(0).manifest().backup().id()
             > settings.overdueMs() / 2;
     lastCheckedAttempt = newest.attempt;
     checking = true;
+    wasCutShort = false;
+    updateDistrusted(manifests);
     port.offload(
         catalogs -> {
           BackupCatalog catalog = catalogs.catalogAt("");
-          if (listsAll) {
-            Set<String> damaged = listDamagedObjects(catalog, image.requireClusterId(), isNew);
-            manifests.forEach(it -> it.requireFullListing(damaged));
-          }
+          UUID cluster = image.requireClusterId();
+          distrusted.listDamagedObjects(
+              new DamagedObjects(catalog.store(), cluster), isNew, manifests);
           BackupManifest previousBackup =
-              cachedBackup != null
-                  ? cachedBackup
-                  : readLastBackup(catalog, image.requireClusterId());
-          PendingManifest complete = null;
-          for (PendingManifest each : manifests) {
-            if (each.tryComplete(
-                catalog, complete == null ? previousBackup : complete.manifest(), image)) {
-              complete = each;
-            }
-          }
+              cachedBackup != null ? cachedBackup : readLastBackup(catalog, cluster);
+          ManifestCheck check = new ManifestCheck(catalogs, manifests, distrusted, previousBackup);
+          PendingManifest complete = check.writeComplete(image);
           if (complete == null && isStuck) {
             // Save a partial backup. Take a manifest from the middle of the queue, whose records
             // the healthy leaders have had time to upload.
-            manifests
-                .get(Math.max(0, manifests.size() / 2 - 1))
-                .writePartial(catalog, previousBackup);
+            check.writePartial(manifests.get(Math.max(0, manifests.size() / 2 - 1)));
           }
-          return new CheckResult(previousBackup, complete);
+          return new CheckResult(previousBackup, complete, check.isCutShort());
         },
         result -> {
+          wasCutShort = result.isCutShort();
           lastBackup = result.previousBackup();
           if (result.complete() != null) {
-            if (listsAll) {
-              nextFullListingMs = port.nowMs() + LIST_ALL_INTERVAL_MS;
-            }
+
             recordCompletion(result.complete());
           } else if (lastBackup == null && health.status().lastCompleteMs() > 0) {
             health.setProblem(
                 ProblemSource.LAST_BACKUP,
                 "the store lacks the last backup, and the next one is not complete yet");
           }
+          showProgress(manifests, firstUrgentAttempt);
           handleIncompleteManifests(manifests, isUrgent || (isStuck && isNew));
         },
         this::handleStoreFailure);
   }
 
-  /**
-   * Lists the objects known to be corrupt. For each new manifest they are read again, because an
-   * operator may have put intact copies back.
-   */
-  private static Set<String> listDamagedObjects(
-      BackupCatalog catalog, UUID cluster, boolean readsAgain) {
-    DamagedObjects notes = new DamagedObjects(catalog.store(), cluster);
-    return notes.list().stream()
-        .filter(it -> !readsAgain || notes.checkAndRecord(it))
-        .collect(Collectors.toSet());
+  /** Passes on the requests for full listings. No check may be running. */
+  private void updateDistrusted(List<PendingManifest> manifests) {
+    toDistrust.addAll(hourlyListing.takeDue(manifests.getLast().manifest(), port.nowMs()));
+    if (distrustsAll) {
+      distrusted.addAll(manifests);
+    }
+    distrusted.add(toDistrust, manifests);
+    distrustsAll = false;
+    toDistrust.clear();
+  }
+
+  /** Tells waiting clients how many partitions of the first urgent manifest are in the store. */
+  private void showProgress(List<PendingManifest> manifests, long firstUrgentAttempt) {
+    for (PendingManifest each : manifests) {
+      List<PartitionId> missing =
+          each.attempt < firstUrgentAttempt ? List.of() : each.missingPartitions();
+      if (each.attempt > lastCompletedAttempt && !missing.isEmpty()) {
+        int total = each.manifest().partitions().size();
+        String step =
+            wasCutShort
+                ? "looking for the records in the store"
+                : "waiting for the upload or the open transactions of "
+                    + each.manifest().metadata().nameOf(missing.getFirst());
+        progress = new BackupProgress(step, total - missing.size(), total);
+        return;
+      }
+    }
   }
 
   /**
@@ -271,9 +291,11 @@ final class PendingManifestWriter {
             .distinct()
             .toList();
     if (!losses.isEmpty()) {
-      nextFullListingMs = port.nowMs();
+      // Other objects may have been lost in the same way.
+      distrustsAll |= !hadLosses;
       health.setProblem(ProblemSource.LAST_BACKUP, losses.get(0).description());
     }
+    hadLosses = !losses.isEmpty();
     if (newest.attempt > lastCompletedAttempt && newest.missingPartitions().isEmpty()) {
       String reason =
           "%s is unavailable, so newer backups can restore only single other topics"
@@ -283,35 +305,30 @@ final class PendingManifestWriter {
     }
     pending.removeIf(it -> it.attempt <= newest.attempt && it.missingPartitions().isEmpty());
     Set<PartitionId> toUpload =
-        new LinkedHashSet<>(uploadsNow ? newest.missingPartitions() : List.of());
+        new LinkedHashSet<>(uploadsNow ? newest.partitionsToRequest(lastBackup) : List.of());
     losses.forEach(it -> toUpload.add(it.partition()));
     requestUploads(
-        newest.manifest(),
-        toUpload.stream().filter(port.image().partitions()::containsKey).toList(),
-        losses);
+        newest, toUpload.stream().filter(port.image().partitions()::containsKey).toList(), losses);
   }
 
   /** Asks the leaders of the missing partitions to upload now, ahead of their schedule. */
   private void requestUploads(
-      BackupManifest manifest, List<PartitionId> missing, List<LostRecords> losses) {
-    int total = manifest.partitions().size();
+      PendingManifest manifest, List<PartitionId> missing, List<LostRecords> losses) {
     lastRequestCount = missing.size();
-    if (!missing.isEmpty()) {
-      progress =
-          new BackupProgress(
-              "waiting for the upload or the open transactions of "
-                  + manifest.metadata().nameOf(missing.get(0)),
-              total - missing.size(),
-              total);
-    }
     List<ReplicaRequestRounds.AddressedRequest> requests =
         ReplicaRequestRounds.AddressedRequest.toLeaders(
             missing,
             port.image(),
-            (id, epoch) ->
-                new UploadRecords(id, epoch, manifest.requirePartition(id).range().endOffset()));
+            (id, epoch) -> new UploadRecords(id, epoch, manifest.rangeOf(id).endOffset()));
     Consumer<List<BackupResponse>> done =
-        responses -> handleUploadResponses(missing, responses, losses);
+        responses -> {
+          for (int i = 0; i < missing.size(); i++) {
+            if (responses.get(i) instanceof UploadProgress) {
+              manifest.recordUploadRequest(missing.get(i));
+            }
+          }
+          handleUploadResponses(missing, responses, losses);
+        };
     if (losses.isEmpty()) {
       rounds.sendOnce(requests, BackupResponse.class, settings.timeoutMs(), done);
     } else {

@@ -37,7 +37,8 @@ public final class UploadScheduler implements Uploads {
   private static final long MAX_BACKOFF_MS = SECONDS.toMillis(30);
 
   /**
-   * The partition's objects are listed again after this many upload intervals, to notice deleted
+   * The partition's objects are listed again this many upload intervals after an upload, to notice
+   * deleted objects. An idle partition is not listed again, because the controller checks its
    * objects.
    */
   private static final int INTERVALS_PER_LISTING = 12;
@@ -306,7 +307,9 @@ public final class UploadScheduler implements Uploads {
     }
     if (result.task() instanceof ArchiveTask.Upload upload) {
       failure = null;
-
+      long listingDelayMs = INTERVALS_PER_LISTING * settings.uploadIntervalMs();
+      nextListingNanos =
+          Math.min(nextListingNanos, step.now() + MILLISECONDS.toNanos(listingDelayMs));
       if (upload.base() == null) {
         uploadedBytes =
             result.progress().uploadedEndOffset() >= upload.limitOffset()
@@ -314,8 +317,7 @@ public final class UploadScheduler implements Uploads {
                 : uploadedBytes + settings.objectBytes();
       }
     } else {
-      nextListingNanos =
-          step.now() + MILLISECONDS.toNanos(INTERVALS_PER_LISTING * settings.uploadIntervalMs());
+      nextListingNanos = NEVER;
     }
     progress = result.progress();
     long untilBaseMs = msUntilBase(progress);

@@ -35,7 +35,7 @@ class BackupExpiryTest {
   }
 
   private long oldestAfterExpiry(ObjectStore used) {
-    BackupExpiry.deleteExpired(new BackupCatalog(used), newest, Long.MAX_VALUE, 150);
+    BackupExpiry.deleteExpired(url -> new BackupCatalog(used), newest, null, Long.MAX_VALUE, 150);
     return catalog.list(CLUSTER).get(0).id();
   }
 

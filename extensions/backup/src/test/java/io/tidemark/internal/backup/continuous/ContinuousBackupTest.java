@@ -180,7 +180,8 @@ class ContinuousBackupTest {
   void the_loss_of_the_newest_objects_is_reported_without_waiting_for_the_scrub() {
     List<String> old = store.list("", "", Integer.MAX_VALUE);
     commit(orders, orders);
-    run(3_000, cluster);
+    // End between two renewals of the fencing token, since a renewal would replace the lost one.
+    run(3_500, cluster);
 
     store.list("", "", Integer.MAX_VALUE).stream()
         .filter(it -> !old.contains(it) && !it.contains("/cuts/"))

@@ -153,13 +153,13 @@ class ManifestCaptureAttemptTest extends StubBackupPort {
                 new PartitionId(TOPIC, 1),
                 new BackupManifest.PartitionRange(empty, 0)));
     BackupCatalog catalog = new BackupCatalog(new MemoryStore());
-    assertFalse(new PendingManifest(waiting, 1, 0).tryComplete(catalog, null, image));
+    assertFalse(completes(waiting, catalog, null));
     BackupManifest earlier = new BackupManifest(waiting.backup(), image, Map.of());
 
     apply(new MetadataRecord.TopicDeleted(TOPIC));
 
-    assertFalse(new PendingManifest(waiting, 1, 0).tryComplete(catalog, earlier, image));
-    assertTrue(new PendingManifest(waiting, 1, 0).tryComplete(catalog, null, image));
+    assertFalse(completes(waiting, catalog, earlier));
+    assertTrue(completes(waiting, catalog, null));
     assertEquals(List.of(), catalog.read(waiting.backup()).topics());
   }
 
@@ -179,5 +179,13 @@ class ManifestCaptureAttemptTest extends StubBackupPort {
     respondTo(DescribeLog.class, 1, 2);
 
     assertEquals(List.of("topic 'orders' has records"), results);
+  }
+
+  private boolean completes(
+      BackupManifest manifest, BackupCatalog catalog, BackupManifest lastBackup) {
+    List<PendingManifest> pending = List.of(new PendingManifest(manifest, 1, 0));
+    return new ManifestCheck(_ -> catalog, pending, new DistrustedPartitions(), lastBackup)
+            .writeComplete(image)
+        != null;
   }
 }

@@ -2,6 +2,7 @@ package io.tidemark.internal.backup.ownership;
 
 import static io.tidemark.internal.backup.ScriptedCluster.assertContains;
 import static io.tidemark.internal.backup.ScriptedCluster.run;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertNotEquals;
@@ -15,6 +16,7 @@ import io.tidemark.internal.metadata.RegisteredBroker;
 import io.tidemark.internal.protocol.metadata.BackupTask;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.StoreOwnership;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -168,6 +170,41 @@ class StoreFolderOwnershipTest {
     run(30_000, production);
 
     assertFalse(before.containsAll(production.backups()));
+  }
+
+  @Test
+  void once_a_folder_has_tokens_their_listings_skip_the_deleted_ones_which_leave_no_history() {
+    List<String> calls = new ArrayList<>();
+    ScriptedCluster cluster =
+        new ScriptedCluster(
+            new MemoryStore() {
+              @Override
+              public List<String> list(String folder, String after, int limit) {
+                if (after.isEmpty()) {
+                  calls.add(folder);
+                }
+                return super.list(folder, after, limit);
+              }
+
+              @Override
+              public void delete(String name) {
+                calls.add(name);
+                super.delete(name);
+              }
+
+              @Override
+              public void deleteWithoutHistory(String name) {
+                super.delete(name);
+              }
+            });
+    run(400_000, cluster);
+    calls.clear();
+
+    run(130_000, cluster);
+
+    assertThat(calls).isNotEmpty().noneMatch(it -> it.contains("/writer/"));
+    assertThat(cluster.catalog.store().list(cluster.image.clusterId() + "/writer/", "", 9))
+        .hasSizeBetween(3, 4);
   }
 
   @Test

@@ -62,14 +62,13 @@ class UploadSchedulerTest {
   }
 
   @Test
-  void an_idle_leader_wakes_up_only_for_the_periodic_listing() {
+  void an_idle_leader_does_not_list_the_store_again() {
     uploads.list(emptyStore());
-    assertEquals(fixture.inMs(LISTING_INTERVAL_MS), scheduler.nextDeadline());
+    assertEquals(NEVER, scheduler.nextDeadline());
 
     fixture.advanceMs(LISTING_INTERVAL_MS);
 
-    assertInstanceOf(ArchiveTask.Listing.class, uploads.startTask());
-    assertEquals(NEVER, scheduler.nextDeadline());
+    assertNull(uploads.startTask());
   }
 
   @Test
@@ -80,6 +79,17 @@ class UploadSchedulerTest {
     scheduler.handleMissingRecords(2, fixture.now());
     assertNull(uploads.startTask());
     scheduler.handleMissingRecords(1, fixture.now());
+
+    assertInstanceOf(ArchiveTask.Listing.class, uploads.startTask());
+  }
+
+  @Test
+  void the_store_is_listed_again_twelve_intervals_after_an_upload() {
+    uploads.list(emptyStore());
+    fixture.append(RECORDS_PER_OBJECT);
+    uploads.complete(uploads.startUpload(), uploadedUpTo(RECORDS_PER_OBJECT));
+
+    fixture.advanceMs(LISTING_INTERVAL_MS);
 
     assertInstanceOf(ArchiveTask.Listing.class, uploads.startTask());
   }

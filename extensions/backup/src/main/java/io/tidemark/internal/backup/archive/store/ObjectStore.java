@@ -46,6 +46,15 @@ public interface ObjectStore extends AutoCloseable {
   /** Deletes the object. It is not an error if the object does not exist. */
   void delete(String name);
 
+  /**
+   * Deletes the object, and tries to leave nothing of it in a store that keeps old versions. This
+   * is for folders with short-lived objects that have no data, since it may also erase the history
+   * of the folder's other deleted objects.
+   */
+  default void deleteWithoutHistory(String name) {
+    delete(name);
+  }
+
   /** Returns the object's location for use in messages, without any credentials. */
   String urlOf(String name);
 

@@ -168,6 +168,11 @@ public final class VerifiedSharedStore implements ObjectStore {
   }
 
   @Override
+  public void deleteWithoutHistory(String name) {
+    store.deleteWithoutHistory(name);
+  }
+
+  @Override
   public String urlOf(String name) {
     return store.urlOf(name);
   }
