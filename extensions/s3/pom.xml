@@ -23,10 +23,12 @@
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-backup</artifactId>
     </dependency>
-    <!-- The JDK's HTTP client does the work. The SDK's other clients would bring Netty and 15 MB. -->
+    <!-- The JDK's HttpURLConnection cannot abort a TLS write that the peer does not read, so a call would outlive
+         its timeout. Apache's client can, with three jars that Akka does not use. The SDK's other clients bring
+         Netty or native code. -->
     <dependency>
       <groupId>software.amazon.awssdk</groupId>
-      <artifactId>url-connection-client</artifactId>
+      <artifactId>apache5-client</artifactId>
       <version>${aws.version}</version>
     </dependency>
     <dependency>
@@ -37,10 +39,6 @@
         <exclusion>
           <groupId>software.amazon.awssdk</groupId>
           <artifactId>netty-nio-client</artifactId>
-        </exclusion>
-        <exclusion>
-          <groupId>software.amazon.awssdk</groupId>
-          <artifactId>apache5-client</artifactId>
         </exclusion>
       </exclusions>
     </dependency>

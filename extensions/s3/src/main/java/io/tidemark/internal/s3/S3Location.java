@@ -14,6 +14,8 @@ import org.jspecify.annotations.Nullable;
  * @param region the bucket's AWS region, or null to let the AWS SDK determine the region
  */
 record S3Location(String bucket, String prefix, @Nullable URI endpoint, @Nullable String region) {
+  static final String UNORDERED_BUCKET =
+      "the bucket does not list its objects in order, which backups need; use a general purpose bucket instead of a directory bucket";
 
   /**
    * Parses the URL. Error messages never quote it, because an invalid URL may contain a secret.
@@ -29,6 +31,10 @@ record S3Location(String bucket, String prefix, @Nullable URI endpoint, @Nullabl
     if (url.getAuthority() == null || !url.getAuthority().matches("[\\w.-]+")) {
       throw invalidUrl(
           "must begin with a bucket; use s3://BUCKET/PREFIX?endpoint=http://HOST:PORT");
+    }
+    // Amazon reserves these suffixes for directory buckets and their access points.
+    if (url.getAuthority().matches(".*--xa?-s3")) {
+      throw invalidUrl("cannot be used: " + UNORDERED_BUCKET);
     }
     Map<String, String> options = new HashMap<>();
     for (String option : url.getQuery() == null ? new String[0] : url.getQuery().split("&")) {

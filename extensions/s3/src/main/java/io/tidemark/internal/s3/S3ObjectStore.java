@@ -20,16 +20,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
-import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
-import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
 import software.amazon.awssdk.core.exception.RetryableException;
-import software.amazon.awssdk.core.exception.SdkClientException;
+import software.amazon.awssdk.core.exception.SdkException;
 import software.amazon.awssdk.core.sync.RequestBody;
-import software.amazon.awssdk.http.urlconnection.UrlConnectionHttpClient;
-import software.amazon.awssdk.regions.Region;
-import software.amazon.awssdk.regions.providers.DefaultAwsRegionProviderChain;
 import software.amazon.awssdk.services.s3.S3Client;
-import software.amazon.awssdk.services.s3.S3ClientBuilder;
 import software.amazon.awssdk.services.s3.model.CommonPrefix;
 import software.amazon.awssdk.services.s3.model.GetObjectResponse;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Request;
@@ -46,8 +40,7 @@ import software.amazon.awssdk.utils.BinaryUtils;
  * leaves an incomplete upload that would need cleaning up.
  */
 final class S3ObjectStore implements ObjectStore {
-  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-  private static final Duration SOCKET_TIMEOUT = Duration.ofSeconds(30);
+
   private static final int RANGE_NOT_SATISFIABLE = 416;
   private static final int MAX_KEYS_PER_PAGE = 1_000;
   private static final int MAX_PAGES = 10_000;
@@ -129,9 +122,27 @@ final class S3ObjectStore implements ObjectStore {
               // The position is at or beyond the end of the object, so there is nothing to read.
               return ByteBuffer.allocate(0);
             }
+            // S3 answers 403 for a missing key if the permission to list is limited to a prefix.
+            if (S3ExceptionTranslator.isAccessDenied(e) && !isListed(name)) {
+              throw ObjectStoreException.missing(urlOf(name));
+            }
             throw e;
           }
         });
+  }
+
+  /** Returns whether a listing has the object, or may have it if the store cannot be listed. */
+  private boolean isListed(String name) {
+    try {
+      return listAllPages(
+              name,
+              newListRequest(name).maxKeys(1).build(),
+              new BoundedListing(this, name, "", 1),
+              page -> page.contents().stream().map(S3Object::key))
+          .contains(name);
+    } catch (ObjectStoreException alsoDenied) {
+      return true;
+    }
   }
 
   /**
@@ -199,7 +210,9 @@ final class S3ObjectStore implements ObjectStore {
         s3 -> {
           int pages = 0;
           String lastToken = "";
+          String lastKey = "";
           for (ListObjectsV2Response page : s3.listObjectsV2Paginator(request)) {
+            lastKey = requireAscending(page, folder, lastKey);
             keys.apply(page)
                 .filter(key -> key.startsWith(location.prefix()))
                 .forEach(key -> listing.add(nameOf(key)));
@@ -218,19 +231,64 @@ final class S3ObjectStore implements ObjectStore {
         });
   }
 
+  /**
+   * Fails unless the folder's own objects are listed in ascending order, and returns the last key.
+   * A listing that starts after a key or stops at a limit would otherwise miss objects. Subfolders
+   * are left out, because some stores sort them without their slash.
+   */
+  private String requireAscending(ListObjectsV2Response page, String folder, String previousKey) {
+    String prefix = keyOf(folder);
+    String lastKey = previousKey;
+    for (S3Object object : page.contents()) {
+      String key = object.key();
+      if (key.startsWith(prefix)
+          && key.indexOf('/', prefix.length()) < 0
+          && StoreLimits.isValidName(nameOf(key))) {
+        if (key.compareTo(lastKey) < 0) {
+          throw new ObjectStoreException(
+              "cannot list %s: %s".formatted(urlOf(folder), S3Location.UNORDERED_BUCKET), null);
+        }
+        lastKey = key;
+      }
+    }
+    return lastKey;
+  }
+
   private ListObjectsV2Request.Builder newListRequest(String folder) {
     return ListObjectsV2Request.builder().bucket(bucket()).prefix(keyOf(folder));
   }
 
   @Override
   public void delete(String name) {
+    deleteOrHide(name);
+  }
+
+  @Override
+  public void deleteWithoutHistory(String name) {
+    if (!deleteOrHide(name)) {
+      return;
+    }
+    String folder = name.substring(0, name.lastIndexOf('/') + 1);
     try {
-      execute("delete", name, s3 -> s3.deleteObject(it -> it.bucket(bucket()).key(keyOf(name))));
+      new DeletedVersions(getOrCreateClient(), bucket()).removeBelow(keyOf(folder));
+    } catch (SdkException ignored) {
+      // The object is deleted, and the next deletion tries again. A bucket's owner may also forbid
+      // removing versions on purpose, which must not stop backups.
+    }
+  }
+
+  /** Deletes the object, and returns whether a versioned bucket has only hidden it by a marker. */
+  private boolean deleteOrHide(String name) {
+    try {
+      return Boolean.TRUE.equals(
+          execute("delete", name, s3 -> s3.deleteObject(it -> it.bucket(bucket()).key(keyOf(name))))
+              .deleteMarker());
     } catch (ObjectStoreException e) {
       // Deleting a missing object must succeed, but some S3-compatible stores report an error.
       if (!e.isMissingOrDamaged()) {
         throw e;
       }
+      return false;
     }
   }
 
@@ -268,41 +326,9 @@ final class S3ObjectStore implements ObjectStore {
 
   private synchronized S3Client getOrCreateClient() {
     if (client == null) {
-      S3ClientBuilder builder =
-          S3Client.builder()
-              .region(resolveRegion())
-              .credentialsProvider(credentials)
-              // Many S3-compatible stores reject the SDK's default checksums and chunked encoding.
-              .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-              .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-              .serviceConfiguration(it -> it.chunkedEncodingEnabled(false))
-              .overrideConfiguration(it -> it.apiCallTimeout(timeout))
-              .httpClientBuilder(
-                  UrlConnectionHttpClient.builder()
-                      .connectionTimeout(CONNECT_TIMEOUT)
-                      .socketTimeout(SOCKET_TIMEOUT));
-      if (location.endpoint() != null) {
-        // Use path-style URLs, because few S3-compatible stores have a host name per bucket.
-        builder.endpointOverride(location.endpoint()).forcePathStyle(true);
-      }
-      client = builder.build();
+      client = S3Clients.create(location, credentials, timeout);
     }
     return client;
-  }
-
-  /**
-   * Returns the region from the URL, or else from the SDK's default provider chain, or else {@code
-   * us-east-1}.
-   */
-  private Region resolveRegion() {
-    try {
-      return location.region() != null
-          ? Region.of(location.region())
-          : new DefaultAwsRegionProviderChain().getRegion();
-    } catch (SdkClientException noneIsSet) {
-      // Most S3-compatible stores accept this region, and Amazon S3 reports a wrong one.
-      return Region.US_EAST_1;
-    }
   }
 
   @Override

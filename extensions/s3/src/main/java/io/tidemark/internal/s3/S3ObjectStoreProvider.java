@@ -6,6 +6,7 @@ import io.tidemark.internal.backup.archive.store.ObjectStoreProvider;
 import java.net.URI;
 import java.time.Duration;
 import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
+import software.amazon.awssdk.profiles.ProfileFileSupplier;
 
 /**
  * Adds support for {@code s3://BUCKET/PREFIX} URLs to backups. Tidemark discovers this provider on
@@ -27,7 +28,10 @@ public final class S3ObjectStoreProvider implements ObjectStoreProvider {
   public ObjectStore open(URI url, Config config) {
     return new S3ObjectStore(
         S3Location.parse(url, System.getenv()),
-        DefaultCredentialsProvider.builder().build(),
+        // Read the profile again when it changes, because it may have credentials that expire.
+        DefaultCredentialsProvider.builder()
+            .profileFile(ProfileFileSupplier.defaultSupplier())
+            .build(),
         CALL_TIMEOUT);
   }
 }

@@ -1,5 +1,8 @@
 package io.tidemark.internal.s3;
 
+import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.backup.archive.store.ObjectStore;
+import io.tidemark.internal.backup.archive.store.ObjectStores;
 import java.nio.file.Path;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -7,7 +10,7 @@ class DirectoryStoreTest extends ObjectStoreContract {
   @TempDir private Path dir;
 
   @Override
-  String url() {
-    return dir.resolve("backups").toString();
+  ObjectStore open() {
+    return ObjectStores.open(dir.resolve("backups").toString(), ConfigFactory.empty());
   }
 }

@@ -5,10 +5,9 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.backup.archive.store.ObjectStore;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
-import io.tidemark.internal.backup.archive.store.ObjectStores;
+import io.tidemark.internal.backup.archive.store.ParallelRequests;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Random;
@@ -22,12 +21,12 @@ abstract class ObjectStoreContract {
 
   private ObjectStore store;
 
-  /** The URL of an empty store. */
-  abstract String url();
+  /** Opens an empty store. */
+  abstract ObjectStore open();
 
-  private ObjectStore store() {
+  ObjectStore store() {
     if (store == null) {
-      store = ObjectStores.open(url(), ConfigFactory.empty());
+      store = open();
     }
     return store;
   }
@@ -129,7 +128,8 @@ abstract class ObjectStoreContract {
     ObjectStore opened = store();
     List<String> names =
         IntStream.range(0, 1_003).mapToObj(index -> "p/" + (1_000 + index)).toList();
-    names.parallelStream().forEach(it -> opened.put(it, List.of(ByteBuffer.allocate(0))));
+    ParallelRequests.on(it -> new Thread(it).start())
+        .forEach(names, it -> opened.put(it, List.of(ByteBuffer.allocate(0))));
 
     assertEquals(names, opened.list("p/", "", ALL));
     assertEquals(names.subList(1, 1_002), opened.list("p/", "p/1000", 1_001));

@@ -22,8 +22,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentialsProviderChain;
+import software.amazon.awssdk.auth.credentials.SystemPropertyCredentialsProvider;
 
 /** Checks the errors for a faulty or misconfigured S3 server, which a stub imitates. */
 class S3ExceptionTranslatorTest {
@@ -115,8 +117,30 @@ class S3ExceptionTranslatorTest {
     assertReadFailsWith("no credentials were found", 0);
   }
 
+  @Test
+  void the_reason_for_a_refused_role_is_passed_on_without_the_providers_that_are_not_configured() {
+    AwsCredentialsProvider role =
+        new AwsCredentialsProvider() {
+          @Override
+          public AwsCredentials resolveCredentials() {
+            throw new IllegalStateException(
+                "Not authorized to perform sts:AssumeRoleWithWebIdentity");
+          }
+
+          @Override
+          public String toString() {
+            return "WebIdentityTokenCredentialsProvider()";
+          }
+        };
+    credentials = AwsCredentialsProviderChain.of(SystemPropertyCredentialsProvider.create(), role);
+    assertReadFailsWith(
+        "a role. WebIdentityTokenCredentialsProvider: Not authorized to perform sts:AssumeRoleWithWebIdentity",
+        0);
+  }
+
   @ParameterizedTest
   @CsvSource({
+    "s3://shop--usw2-az1--x-s3/backups, instead of a directory bucket",
     "s3://key:secret@shop, must not contain credentials",
     "s3:///backups, must begin with a bucket",
     "s3://host:9000/shop, must begin with a bucket",

@@ -5,8 +5,10 @@ import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.typesafe.config.ConfigFactory;
 import io.tidemark.internal.backup.archive.store.ObjectStore;
 import io.tidemark.internal.backup.archive.store.ObjectStoreException;
+import io.tidemark.internal.backup.archive.store.ObjectStores;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -30,7 +32,11 @@ class S3ObjectStoreTest extends ObjectStoreContract {
       () -> AwsBasicCredentials.create("stranger", "guessed");
 
   @Override
-  String url() {
+  ObjectStore open() {
+    return ObjectStores.open(url(), ConfigFactory.empty());
+  }
+
+  private static String url() {
     String bucket = System.getenv("TIDEMARK_TEST_STORE");
     assumeTrue(bucket != null, "no S3 server: TIDEMARK_TEST_STORE is not set");
     return bucket + "/" + UUID.randomUUID();
