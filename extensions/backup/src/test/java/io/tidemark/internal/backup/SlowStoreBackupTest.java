@@ -34,8 +34,6 @@ import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * The controller's real core, with the default intervals and 200 ms for each request, in virtual
@@ -186,13 +184,17 @@ class SlowStoreBackupTest {
     assertAgeAndRequests(500, 10, 300);
   }
 
-  /** The time includes expiry, a round of merges and the hourly listing. */
-  @ParameterizedTest
-  @ValueSource(ints = {1, 300})
+  @Test
   @Tag("long")
-  void backups_of_10_000_busy_partitions_keep_their_age_whether_or_not_all_upload_at_once(
-      int phases) {
-    assertAgeAndRequests(10_000, 100, phases);
+  void backups_of_10_000_busy_partitions_keep_their_age_if_all_upload_at_once() {
+    assertAgeAndRequests(10_000, 10, 1);
+  }
+
+  @Test
+  @Tag("long")
+  void
+      backups_of_10_000_busy_partitions_keep_their_age_during_expiry_merging_and_the_hourly_listing() {
+    assertAgeAndRequests(10_000, 100, 300);
 
     PartitionFolder last = cluster.catalog.folder(cluster.image.clusterId(), busy.getLast());
     assertThat(ArchiveListing.list(last).names())
