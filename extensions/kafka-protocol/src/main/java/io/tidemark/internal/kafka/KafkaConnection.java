@@ -4,7 +4,6 @@ import io.tidemark.internal.kafka.common.RequestExchange;
 import io.tidemark.internal.security.ClientMemoryLimiter;
 import io.tidemark.internal.security.ClientQuotas;
 import io.tidemark.internal.security.ConnectionLimits;
-import io.tidemark.internal.security.PrincipalQuota;
 import java.net.InetAddress;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -14,6 +13,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import org.apache.kafka.common.network.NetworkReceive;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,8 +32,8 @@ final class KafkaConnection implements ClientMemoryLimiter.Connection {
    */
   private static final int MAX_IN_FLIGHT = 8;
 
-  /** A request that waits for memory. Only its bytes are kept. */
-  record DeferredRequest(NetworkReceive receive, long heapBytes) {}
+  /** A request that waits for memory or for its quota. Only its bytes are kept. */
+  record DeferredRequest(NetworkReceive receive, ApiKeys api, long heapBytes) {}
 
   private final String id;
   private final ConnectionNumber number;
@@ -52,11 +52,11 @@ final class KafkaConnection implements ClientMemoryLimiter.Connection {
   /** A SASL re-authentication request that waits until all earlier responses are sent, or null. */
   private @Nullable NetworkReceive pendingReauthentication;
 
-  /** The request that waits for memory, or null. No later request is read while it waits. */
+  /** The deferred request, or null. No later request is read while it waits. */
   private @Nullable DeferredRequest deferredRequest;
 
-  /** The quota of the connection's user, or null until the client has authenticated. */
-  private @Nullable PrincipalQuota quota;
+  /** Applies the user's quotas. It is null until the client has authenticated. */
+  private @Nullable ConnectionThrottle throttle;
 
   /**
    * Creates the state of a newly accepted connection.
@@ -139,31 +139,31 @@ final class KafkaConnection implements ClientMemoryLimiter.Connection {
   /** Records the user as whom the client has authenticated, and looks up that user's quota. */
   void markAuthenticated(String user, ClientQuotas quotas) {
     principal = user;
-    quota = quotas.quotaOf(user);
+    throttle = new ConnectionThrottle(quotas.quotaOf(user));
   }
 
-  /** Returns the quota of the connection's user. The client must have authenticated. */
-  PrincipalQuota quota() {
-    if (quota == null) {
+  /** Returns the connection's throttle. The client must have authenticated. */
+  ConnectionThrottle throttle() {
+    if (throttle == null) {
       throw new IllegalStateException("a connection has no quota before it has authenticated");
     }
-    return quota;
+    return throttle;
   }
 
-  /** Keeps a request until there is enough memory to process it. */
-  void defer(NetworkReceive receive, long heapBytes) {
-    deferredRequest = new DeferredRequest(receive, heapBytes);
+  /** Keeps a request until the memory and its quota allow it to start. */
+  void defer(DeferredRequest request) {
+    deferredRequest = request;
   }
 
-  /** Returns the request that waits for memory, or null if there is none. */
+  /** Returns the deferred request, or null if there is none. */
   @Nullable DeferredRequest peekDeferredRequest() {
     return deferredRequest;
   }
 
-  /** Removes the request that waits for memory, and returns its receive buffer. */
+  /** Removes the deferred request, and returns its receive buffer. */
   NetworkReceive removeDeferredRequest() {
     if (deferredRequest == null) {
-      throw new IllegalStateException("no request of the connection waits for memory");
+      throw new IllegalStateException("no request of the connection is deferred");
     }
     NetworkReceive receive = deferredRequest.receive();
     deferredRequest = null;

@@ -45,7 +45,8 @@ import org.slf4j.Logger;
  * request to {@link RequestRouter}.
  *
  * <p>For backpressure, the loop stops reading from a connection while too many of its requests are
- * in flight, its user is over quota, or its next request waits for memory.
+ * in flight, its {@link ConnectionThrottle} says so, or its next request waits for memory or for a
+ * quota.
  *
  * <p>Invariant: the requests of a connection may run concurrently, but their responses are sent in
  * request order.
@@ -77,10 +78,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   private final KafkaRequestMemoryLimiter requestMemory;
   private final MemoryAccount receiveMemory;
 
-  /**
-   * The connections whose next request waits for memory, in the order in which they began to wait.
-   */
-  private final Set<KafkaConnection> awaitingMemory = new LinkedHashSet<>();
+  /** The connections whose next request is deferred, in the order in which they began to wait. */
+  private final Set<KafkaConnection> deferring = new LinkedHashSet<>();
 
   private final Selector selector;
   private final Map<String, KafkaConnection> connections = new HashMap<>();
@@ -198,7 +197,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
           clientMemory.handleBuffersChanged(connection);
         }
         requestMemory.releaseExpiredReservations(System.nanoTime());
-        List.copyOf(awaitingMemory).forEach(this::resumeDeferredRequest);
+        List.copyOf(throttled).forEach(this::muteOrUnmute);
+        List.copyOf(deferring).forEach(this::resumeDeferredRequest);
         receiveMemory.set(receivePool.size() - receivePool.availableMemory());
         if (receivePool.isOutOfMemory()) {
           // The selector allocates a request's buffer as soon as its length arrives, without
@@ -206,7 +206,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
           List.copyOf(connections.values()).forEach(clientMemory::handleBuffersChanged);
         }
         List.copyOf(authenticating).forEach(this::checkAuthentication);
-        List.copyOf(throttled).forEach(this::muteOrUnmute);
+
         selector.poll(pollTimeoutMs());
         selector.disconnected().forEach(this::handleDisconnection);
         // Receives come first, so that no request is left in the selector when a response is sent.
@@ -300,7 +300,10 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     if (channelOf(connection) == null) {
       return;
     }
-    if (connection.quota().throttleNanos(System.nanoTime()) > 0) {
+    long now = System.nanoTime();
+    KafkaConnection.DeferredRequest deferred = connection.peekDeferredRequest();
+    if (connection.throttle().readDelayNanos(now) > 0
+        || (deferred != null && connection.throttle().startDelayNanos(deferred.api(), now) > 0)) {
       throttled.add(connection);
     }
     if (connection.mustPauseReading() || throttled.contains(connection)) {
@@ -358,7 +361,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     // A connection is protected from eviction only after its first request. Otherwise, silent
     // connections could occupy all slots of a port that requires no authentication.
     limits.markAuthenticated(connection);
-    connection.quota().recordRequest(receive.size(), System.nanoTime());
+
     if (isSaslHandshake(receive.payload())) {
       connection.deferReauthentication(receive);
       sendNextResponse(connection);
@@ -393,8 +396,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
   }
 
   /**
-   * Parses a request and starts it, or defers it if there is not enough memory. An invalid request
-   * closes the connection.
+   * Parses a request and starts it, or defers it if the memory or its quota does not allow that. An
+   * invalid request closes the connection.
    */
   private void startOrDeferRequest(
       KafkaConnection connection, KafkaChannel channel, NetworkReceive receive) {
@@ -406,16 +409,22 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       closeWithWarning(connection, e.toString());
       return;
     }
-    if (requestMemory.canStart(parsed.heapBytes(), connection.isIdle())) {
+    ApiKeys api = parsed.request().apiKey();
+    if (canStart(connection, api, parsed.heapBytes())) {
       startRequest(connection, channel, receive, parsed);
     } else {
       // Keep only the bytes and parse them again later, because the parsed request is what does not
       // fit.
-      connection.defer(receive, parsed.heapBytes());
-      awaitingMemory.add(connection);
+      connection.defer(new KafkaConnection.DeferredRequest(receive, api, parsed.heapBytes()));
+      deferring.add(connection);
       muteOrUnmute(connection);
       clientMemory.handleBuffersChanged(connection);
     }
+  }
+
+  private boolean canStart(KafkaConnection connection, ApiKeys api, long heapBytes) {
+    return connection.throttle().startDelayNanos(api, System.nanoTime()) == 0
+        && requestMemory.canStart(heapBytes, connection.isIdle());
   }
 
   private BoundedRequestParser.ParsedRequest parse(
@@ -428,15 +437,15 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     return parsed;
   }
 
-  /** Starts the connection's deferred request if there is enough memory for it now. */
+  /** Starts the connection's deferred request if the memory and its quota allow that now. */
   private void resumeDeferredRequest(KafkaConnection connection) {
     KafkaConnection.DeferredRequest request = connection.peekDeferredRequest();
     KafkaChannel channel = channelOf(connection);
     if (request != null
         && channel != null
-        && requestMemory.canStart(request.heapBytes(), connection.isIdle())) {
+        && canStart(connection, request.api(), request.heapBytes())) {
       NetworkReceive receive = connection.removeDeferredRequest();
-      awaitingMemory.remove(connection);
+      deferring.remove(connection);
       startOrDeferRequest(connection, channel, receive);
     }
   }
@@ -458,8 +467,8 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
     Runnable releaseMemory = requestMemory.reserve(parsed.heapBytes(), System.nanoTime());
     RequestExchange exchange = connection.beginRequest(() -> releaseBuffer(receive), releaseMemory);
     try {
-      long number = connection.number().assignTo(parsed.request());
-      awaitingLeadership.runOrEnqueue(connection.id(), router.route(parsed, number, exchange));
+      connection.throttle().handleRequest(parsed.request(), receive.size(), System.nanoTime());
+      awaitingLeadership.runOrEnqueue(connection.id(), router.route(parsed, connection, exchange));
       muteOrUnmute(connection);
     } catch (RuntimeException e) {
       releaseMemory.run();
@@ -505,7 +514,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
           .number()
           .handleResponse(connection.requestsInFlight(), () -> hasUnreadInput(connection, channel));
       connection.beginSend(exchange.response().size());
-      connection.quota().recordResponse(exchange.response().size(), System.nanoTime());
+
       selector.send(new NetworkSend(connection.id(), exchange.response()));
     }
     NetworkReceive handshake = isOpen ? connection.pollReauthentication() : null;
@@ -556,7 +565,7 @@ public final class KafkaConnectionLoop implements Runnable, AutoCloseable {
       awaitingLeadership.handleConnectionClosed(connectionId);
       gracePeriod.handleConnectionClosed(connectionId, System.nanoTime());
       connection.releaseBuffers();
-      if (awaitingMemory.remove(connection)) {
+      if (deferring.remove(connection)) {
         releaseBuffer(connection.removeDeferredRequest());
       }
       Optional.ofNullable(connection.pollReauthentication())

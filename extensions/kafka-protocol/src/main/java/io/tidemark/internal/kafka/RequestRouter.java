@@ -207,11 +207,11 @@ final class RequestRouter {
   /**
    * Prepares the call of a request's handler, and determines the starting partition leaders for
    * which that call must wait. The handler does not run yet.
-   *
-   * @param connection the request's connection number from {@link ConnectionNumber}
    */
   RequestsAwaitingLeadership.Request route(
-      BoundedRequestParser.ParsedRequest parsed, long connection, RequestExchange exchange) {
+      BoundedRequestParser.ParsedRequest parsed,
+      KafkaConnection connection,
+      RequestExchange exchange) {
     RequestContext context = parsed.context();
     AbstractRequest request = parsed.request();
     Caller caller =
@@ -225,11 +225,18 @@ final class RequestRouter {
       // the retry.
       exchange.blockLaterRequests();
     }
-    var client = new KafkaClientIdentity(caller, context.header.clientId(), connection);
+    var client =
+        new KafkaClientIdentity(
+            caller, context.header.clientId(), connection.number().assignTo(request));
+    Consumer<AbstractResponse> respond =
+        response ->
+            networkThread.execute(() -> sendResponse(response, context, connection, exchange));
     return new RequestsAwaitingLeadership.Request(
         pendingLeaderships.waitConditionsFor(request),
         System.nanoTime(),
-        () -> catchUp.runWhenCaughtUp(request, () -> dispatch(request, context, client, exchange)));
+        () ->
+            catchUp.runWhenCaughtUp(
+                request, () -> dispatch(request, context.header, client, exchange, respond)));
   }
 
   /**
@@ -238,12 +245,10 @@ final class RequestRouter {
    */
   private void dispatch(
       AbstractRequest request,
-      RequestContext context,
+      RequestHeader header,
       KafkaClientIdentity client,
-      RequestExchange exchange) {
-    RequestHeader header = context.header;
-    Consumer<AbstractResponse> respond =
-        response -> networkThread.execute(() -> sendResponse(response, context, exchange));
+      RequestExchange exchange,
+      Consumer<AbstractResponse> respond) {
     try {
       if (request instanceof ProduceRequest produce && produce.acks() == 0) {
         produceRequests.handleProduceWithoutAcks(produce, client, exchange);
@@ -263,8 +268,12 @@ final class RequestRouter {
    * connection.
    */
   private void sendResponse(
-      AbstractResponse response, RequestContext context, RequestExchange exchange) {
+      AbstractResponse response,
+      RequestContext context,
+      KafkaConnection connection,
+      RequestExchange exchange) {
     try {
+      connection.throttle().handleResponse(response, System.nanoTime());
       Send send = context.buildResponseSend(response);
       exchange.completeWithResponse(
           response instanceof FetchResponse ? new FetchResponseSend(send) : send);

@@ -22,8 +22,9 @@ import java.nio.ByteBuffer;
  * a {@link ClientRequestHandler} on behalf of the principal that authenticated in the handshake,
  * and sends the responses back.
  *
- * <p>To apply backpressure, it stops reading from the socket while that principal exceeds its quota
- * or its share of the memory for requests.
+ * <p>To apply backpressure, it stops reading from the socket while that principal exceeds its
+ * request rate or its share of the memory for requests. {@link ReplicaRequestThrottle} applies the
+ * byte rates.
  */
 final class ClientConnection implements FramedConnection.Handler, ClientMemoryLimiter.Connection {
   /** The memory that is charged for each unanswered request in addition to its bytes. */
@@ -37,6 +38,7 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
   private final ClientRequestHandler requestHandler;
   private final ClientMemoryLimiter memory;
   private final PrincipalQuota quota;
+  private final ReplicaRequestThrottle throttle;
   private final IdentityCheck nodeIdentity;
 
   /**
@@ -50,7 +52,8 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
       String principal,
       ClientRequestHandler requestHandler,
       ClientMemoryLimiter memory,
-      IdentityCheck nodeIdentity) {
+      IdentityCheck nodeIdentity,
+      QuotaQueue.Loop loop) {
     this.nodeIdentity = nodeIdentity;
     this.mustSendIdentity =
         connection.peerIdentity() != null && connection.peerIdentity().cluster() == null;
@@ -59,12 +62,18 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
     this.requestHandler = requestHandler;
     this.memory = memory;
     this.quota = requestHandler.quotaOf(caller);
+    this.throttle =
+        new ReplicaRequestThrottle(
+            quota,
+            loop,
+            () -> !connection.closed().toCompletableFuture().isDone(),
+            (request, respond) -> requestHandler.handleRequest(caller, request, respond));
   }
 
   @Override
   public long readDelayNanos(long now) {
     return Math.max(
-        quota.throttleNanos(now), memory.acceptsRequests(principal()) ? 0 : MEMORY_WAIT_NANOS);
+        quota.requestDelayNanos(now), memory.acceptsRequests(principal()) ? 0 : MEMORY_WAIT_NANOS);
   }
 
   @Override
@@ -76,7 +85,7 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
     }
     int requestBytes = body.limit();
     int correlationId = body.getInt();
-    quota.recordRequest(requestBytes, System.nanoTime());
+    quota.recordRequest(System.nanoTime());
     if (!ClientMessageCodec.isReplicaMessage(code)) {
       ClientMessageCodec.Kind<?, ?> kind = ClientMessageCodec.kindOf(code);
       requestHandler.handleRequest(
@@ -92,9 +101,9 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
         throw new IllegalArgumentException("a client sent a reply, but was not asked");
       }
       long requestId = envelope.requestId();
-      requestHandler.handleRequest(
-          caller,
+      throttle.handle(
           request,
+          requestBytes,
           response ->
               sendResponse(
                   requestBytes, encodeIfRoom(correlationId, requestId, request, response)));
@@ -127,10 +136,10 @@ final class ClientConnection implements FramedConnection.Handler, ClientMemoryLi
         correlationId, new ReplicaMessage.Reply(requestId, rejection));
   }
 
-  /** Sends a response, counts it against the quota, and releases the memory of its request. */
+  /** Sends a response, and releases the memory of its request. */
   private void sendResponse(int requestBytes, FrameFormat.Frame frame) {
     memory.addRequestBytes(principal(), -requestBytes - REQUEST_OVERHEAD_BYTES);
-    quota.recordResponse(frame.sizeInBytes(), System.nanoTime());
+
     connection.send(frame);
     handleProgress();
   }

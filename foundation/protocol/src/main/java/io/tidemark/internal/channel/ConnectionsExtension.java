@@ -264,7 +264,12 @@ public final class ConnectionsExtension implements Extension {
         (connection, principal) -> {
           ClientConnection client =
               new ClientConnection(
-                  connection, principal, requestHandler, memory, credentials.identity());
+                  connection,
+                  principal,
+                  requestHandler,
+                  memory,
+                  credentials.identity(),
+                  loop::schedule);
           connection.open(loop, client, frameBytes);
           connection.closed().thenRun(client::handleProgress);
         });

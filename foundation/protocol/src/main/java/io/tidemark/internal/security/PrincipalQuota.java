@@ -5,10 +5,12 @@ import static java.util.concurrent.TimeUnit.SECONDS;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Throttles the requests and bytes per second of one principal, across all its connections to a
- * broker. Usage is counted after the fact, and the port then stops reading requests until the
- * average is back within the quota. This class is thread-safe, and its times come from {@link
- * System#nanoTime}.
+ * Measures one principal's requests, written bytes and read bytes per second, across all its
+ * connections to a broker. Usage is counted after the fact, and the port then delays further
+ * requests until the average is back within the quota. Each connection does that through its own
+ * {@link QuotaPacer}s, so that a byte rate delays only its own kind of request.
+ *
+ * <p>This class is thread-safe, and its times come from {@link System#nanoTime}.
  */
 public final class PrincipalQuota {
 
@@ -24,7 +26,7 @@ public final class PrincipalQuota {
    * @param withinRateAtNanos the time from which the usage so far is within the rate. An idle
    *     client earns credit for at most one second
    */
-  private record Meter(long rate, AtomicLong withinRateAtNanos) {
+  record Meter(long rate, AtomicLong withinRateAtNanos) {
     Meter(long rate, long now) {
       this(rate, new AtomicLong(now - MAX_CREDIT_NANOS));
     }
@@ -65,21 +67,23 @@ public final class PrincipalQuota {
     }
   }
 
-  /** Counts a request of this size against the request rate and the incoming byte rate. */
-  public void recordRequest(long bytes, long now) {
+  /** Counts a request of any kind against the request rate. */
+  public void recordRequest(long now) {
     requests.add(1, now);
-    bytesIn.add(bytes, now);
   }
 
-  /** Counts a response of this size against the outgoing byte rate. */
-  public void recordResponse(long bytes, long now) {
-    bytesOut.add(bytes, now);
+  /** Returns how long the next request must wait for the request rate, or 0. */
+  public long requestDelayNanos(long now) {
+    return requests.throttleNanos(now);
   }
 
-  /** Returns how long the next request must wait, or 0 if the usage is within the quota. */
-  public long throttleNanos(long now) {
-    return Math.max(
-        requests.throttleNanos(now),
-        Math.max(bytesIn.throttleNanos(now), bytesOut.throttleNanos(now)));
+  /** Creates the pacer for the writes of one connection. */
+  public QuotaPacer newWritePacer() {
+    return new QuotaPacer(() -> bytesIn);
+  }
+
+  /** Creates the pacer for the reads of one connection. */
+  public QuotaPacer newReadPacer() {
+    return new QuotaPacer(() -> bytesOut);
   }
 }

@@ -19,8 +19,9 @@ class ClientQuotasTest {
   /** How many seconds the quota makes a client wait that sends 100,000 bytes after a pause. */
   private static long secondsFor(PrincipalQuota quota, long day) {
     long now = System.nanoTime() + day * 86_400 * SECOND;
-    quota.recordRequest(100_000, now);
-    return quota.throttleNanos(now) / SECOND;
+    QuotaPacer writes = quota.newWritePacer();
+    writes.record(100_000, now);
+    return writes.delayNanos(now) / SECOND;
   }
 
   @Test
