@@ -2,13 +2,16 @@ package io.tidemark.cluster.internal;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.internal.settings.SettingNameValidator;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -159,5 +162,37 @@ class TidemarkSettingsTest {
 
     assertTrue(
         rejection.getMessage().contains("tidemark.consumer.prefetch"), rejection.getMessage());
+  }
+
+  @Test
+  void topic_defaults_accept_kafkas_names_and_sizes_with_units() {
+    Config config =
+        config(
+            """
+            tidemark.topic-defaults {
+              retention.ms = 60000, "min.insync.replicas" = 1, retention-bytes = 10 GiB
+            }
+            """);
+
+    SettingNameValidator.check(config);
+
+    assertThat(TidemarkSettings.from(config).controller().topicDefaults())
+        .hasSize(8)
+        .containsAllEntriesOf(
+            Map.of(
+                "retention-time",
+                "60000 ms",
+                "min-insync-replicas",
+                "1",
+                "retention-bytes",
+                "10737418240"));
+  }
+
+  @Test
+  void a_topic_default_that_is_changed_under_both_names_is_rejected() {
+    Config config = config("tidemark.topic-defaults { retention.ms = 5, retention-time = 7 d }");
+
+    assertThatThrownBy(() -> TidemarkSettings.from(config))
+        .hasMessageContaining("either this or retention-time");
   }
 }

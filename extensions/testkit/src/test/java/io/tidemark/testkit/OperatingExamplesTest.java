@@ -215,7 +215,7 @@ class OperatingExamplesTest {
             "clicks",
             partitions,
             replicas,
-            Map.of("retention-time", "7 d", "retention-bytes", "10737418240"));
+            Map.of("retention-time", "7 d", "retention-bytes", "10 GiB"));
     // docs: end
     InProcessNodes.await(created);
     TIDEMARK.awaitInSync("clicks");

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SettingNameValidator {
   private static final String ROOT = "tidemark";
+  private static final String TOPIC_DEFAULTS = "tidemark.topic-defaults.";
 
   /** Valid settings that have no default, or whose default is in another module. */
   private static final List<String> PATHS_WITHOUT_DEFAULT =
@@ -118,6 +119,7 @@ public final class SettingNameValidator {
       String path = ROOT + "." + entry.getKey();
       boolean isKnown =
           knownPaths.contains(path.replaceFirst("\\.\\d+$", ""))
+              || knownPaths.contains(withStoredTopicSettingName(path))
               || IGNORED_PATHS.contains(path)
               || isInheritedSetting(path, reference)
               || (System.getProperty(path) != null && suggestionFor(path, knownPaths).isEmpty());
@@ -130,6 +132,15 @@ public final class SettingNameValidator {
     if (!errors.isEmpty()) {
       throw new IllegalArgumentException(String.join("; ", errors));
     }
+  }
+
+  /** Replaces Kafka's name of a topic default, which {@code reference.conf} does not list. */
+  private static String withStoredTopicSettingName(String path) {
+    if (!path.startsWith(TOPIC_DEFAULTS)) {
+      return path;
+    }
+    String name = path.substring(TOPIC_DEFAULTS.length()).replace("\"", "");
+    return TOPIC_DEFAULTS + TopicSettingAliases.storedNameOf(name);
   }
 
   /** Returns a warning for each setting in the configuration that has no effect. */

@@ -1,5 +1,6 @@
 package io.tidemark.internal.controller.topic;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -13,13 +14,17 @@ import io.tidemark.internal.metadata.TimestampRules;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
+import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateInternalTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.metadata.MetadataRecord.TopicCreated;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class TopicCreationTest {
   private final ControllerFixture controller = ControllerFixture.withBrokers(1, 2, 3);
@@ -235,5 +240,68 @@ class TopicCreationTest {
     assertEquals(
         ErrorCode.INVALID_CONFIG,
         one.errorOf(new CreateTopic(one.newTopicId(), "a", 1, 1, padded)));
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          retention.ms                    | 60000               | retention-time               | 60000 ms
+          retention.ms                    | 7 d                 | retention-time               | 7 d
+          retention.ms                    | -1                  | retention-time               | unlimited
+          retention.bytes                 | -1                  | retention-bytes              | unlimited
+          retention.bytes                 | 10 GiB              | retention-bytes              | 10737418240
+          retention-bytes                 | 1.5GB               | retention-bytes              | 1500000000
+          max.message.bytes               | 2000                | max-message-bytes            | 2000
+          max-message-bytes               | 64 KiB              | max-message-bytes            | 65536
+          min.insync.replicas             | 1                   | min-insync-replicas          | 1
+          cleanup.policy                  | compact, delete     | cleanup-policy               | compact,delete
+          unclean.leader.election.enable  | TRUE                | unclean-leader-election      | true
+          message.timestamp.type          | LogAppendTime       | message-timestamp-type       | LogAppendTime
+          message.timestamp.before.max.ms | 5                   | message-timestamp-before-max | 5 ms
+          message.timestamp.after.max.ms  | 9223372036854775807 | message-timestamp-after-max  | unlimited
+          """)
+  void kafkas_names_and_sizes_with_units_are_stored_in_the_form_that_every_version_reads(
+      String name, String value, String storedName, String storedValue) {
+    Map<String, String> stored = Map.of(storedName, storedValue);
+
+    assertEquals(ErrorCode.NONE, error("orders", 1, 1, Map.of(name, value)));
+    assertEquals(stored, controller.image.topicsByName().get("orders").configs());
+
+    controller.request(
+        new ControllerRequest.AlterTopicConfigs("orders", Map.of(), List.of(name), false));
+    assertEquals(Map.of(), controller.image.topicsByName().get("orders").configs());
+
+    controller.request(
+        new ControllerRequest.AlterTopicConfigs("orders", Map.of(name, value), List.of(), false));
+    assertEquals(stored, controller.image.topicsByName().get("orders").configs());
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "retention.ms, soon",
+    "retention.ms, -2",
+    "retention.bytes, 10 GiBs",
+    "retention.bytes, 99999999 EiB",
+    "retention-bytes, 1e999999999 GiB",
+    "max.message.bytes, 10 GiB"
+  })
+  void an_invalid_value_is_rejected_with_the_name_under_which_it_was_given(
+      String name, String value) {
+    assertThat(rejectionOf(Map.of(name, value))).contains(name);
+  }
+
+  @Test
+  void a_setting_that_is_given_under_both_names_is_rejected() {
+    assertThat(rejectionOf(Map.of("retention.ms", "5", "retention-time", "7 d")))
+        .contains("retention.ms", "either this or retention-time");
+  }
+
+  private String rejectionOf(Map<String, String> configs) {
+    var response =
+        controller.request(new CreateTopic(controller.newTopicId(), "orders", 1, 1, configs));
+    assertEquals(ErrorCode.INVALID_CONFIG, response.error());
+    return ((ControllerResponse.Failed) response).message();
   }
 }

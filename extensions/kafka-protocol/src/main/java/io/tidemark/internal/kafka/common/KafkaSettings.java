@@ -2,6 +2,7 @@ package io.tidemark.internal.kafka.common;
 
 import com.typesafe.config.Config;
 import io.tidemark.internal.controller.topic.NewPartitions;
+import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.security.ConnectionLimits;
 import io.tidemark.internal.security.SecuritySettings;
 import io.tidemark.internal.settings.SettingsReader;
@@ -64,7 +65,7 @@ public record KafkaSettings(
                 isEnabled(reader, "auto-create-topics"),
                 reader.getInt(PATH + "num-partitions", 1, NewPartitions.MAX_PARTITIONS),
                 reader.getInt(PATH + "default-replication-factor", 1, 32_767),
-                reader.getStringMap("tidemark.topic-defaults")),
+                TopicConfig.readDefaults(reader)),
             ConnectionLimits.Maximum.from(config, "tidemark.kafka"),
             readSecurity(reader, reader.getCredentials(PATH + "users")),
             config.hasPath(DIRECTORY_PATH)

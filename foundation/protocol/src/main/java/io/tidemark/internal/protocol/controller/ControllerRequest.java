@@ -21,6 +21,7 @@ import io.tidemark.internal.protocol.metadata.NodeState;
 import io.tidemark.internal.protocol.metadata.RestoreOrder;
 import io.tidemark.internal.protocol.metadata.SettingsOwner;
 import io.tidemark.internal.protocol.metadata.StateMachineHosts;
+import io.tidemark.internal.settings.TopicSettingAliases;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.internal.version.SinceFeatureLevel;
 import java.time.Duration;
@@ -378,7 +379,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
    *     retry by it
    * @param replicationFactor the initial number of replicas, or 0 for as many of the wanted
    *     replicas as there are nodes
-   * @param configs settings of the topic by name, see {@code TopicConfig}
+   * @param configs settings of the topic by name, see {@code TopicConfig}. They are translated with
+   *     {@link TopicSettingAliases}
    * @param assignment the replicas of each partition; empty lets the controller choose
    * @param wantedReplicas the number up to which replicas are added as nodes join, or 0 to add none
    * @param comparesExisting whether an existing topic is compared with this request, and reported
@@ -405,6 +407,9 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
           boolean lengthensRetention)
       implements Change {
     public CreateTopic {
+      if (configs != null) {
+        configs = TopicSettingAliases.toStored(configs);
+      }
       assignment = assignment.stream().map(List::copyOf).toList();
     }
 
@@ -597,8 +602,8 @@ public sealed interface ControllerRequest extends Request<ControllerResponse> {
       String topic, Map<String, String> set, List<String> reset, boolean validateOnly)
       implements Change {
     public AlterTopicConfigs {
-      set = CollisionSafeMaps.copyOf(set);
-      reset = List.copyOf(reset);
+      set = CollisionSafeMaps.copyOf(TopicSettingAliases.toStored(set));
+      reset = reset.stream().map(TopicSettingAliases::storedNameOf).toList();
     }
 
     @Override
