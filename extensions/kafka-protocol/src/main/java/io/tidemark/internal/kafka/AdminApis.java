@@ -71,6 +71,8 @@ final class AdminApis {
     handlers.requireClusterPermission(ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS, Operation.DESCRIBE);
     handlers.requireClusterPermission(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, Operation.ALTER);
     handlers.requireClusterPermission(ApiKeys.LIST_PARTITION_REASSIGNMENTS, Operation.DESCRIBE);
+    handlers.requireClusterPermission(ApiKeys.ADD_RAFT_VOTER, Operation.ALTER);
+    handlers.requireClusterPermission(ApiKeys.REMOVE_RAFT_VOTER, Operation.ALTER);
     handlers.requireClusterPermission(ApiKeys.ELECT_LEADERS, Operation.ALTER);
     handlers.requireClusterPermission(ApiKeys.DESCRIBE_LOG_DIRS, Operation.DESCRIBE);
   }

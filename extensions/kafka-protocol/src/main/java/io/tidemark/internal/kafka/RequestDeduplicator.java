@@ -1,6 +1,5 @@
 package io.tidemark.internal.kafka;
 
-import java.util.Collection;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -8,13 +7,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Function;
 import org.apache.kafka.common.errors.InvalidRequestException;
-import org.apache.kafka.common.message.AlterConfigsRequestData;
-import org.apache.kafka.common.message.CreatePartitionsRequestData;
 import org.apache.kafka.common.message.DescribeConfigsRequestData;
 import org.apache.kafka.common.message.DescribeProducersRequestData;
 import org.apache.kafka.common.message.DescribeTransactionsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
-import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
 import org.apache.kafka.common.message.OffsetDeleteRequestData;
 import org.apache.kafka.common.message.OffsetFetchRequestData;
@@ -27,8 +23,7 @@ import org.apache.kafka.common.protocol.ApiMessage;
  *
  * <p>Otherwise, a small request could name the same entry thousands of times and make the node
  * build a huge response. Dropping duplicates is safe, because clients look up results by name and
- * not by position. A request that writes to the same partition or configures the same resource
- * twice is rejected instead.
+ * not by position. A request that writes to the same partition twice is rejected instead.
  */
 final class RequestDeduplicator {
   private static final int MAX_REPEATED_CHARACTERS = 4 << 20;
@@ -41,8 +36,8 @@ final class RequestDeduplicator {
   /**
    * Removes the duplicate entries from a request, in place.
    *
-   * @throws InvalidRequestException if the request repeats a write or a change, or has too many
-   *     entries for the length of its group ID
+   * @throws InvalidRequestException if the request repeats a write, or has too many entries for the
+   *     length of its group ID
    */
   static void removeDuplicates(ApiMessage request) {
     if (request instanceof FetchRequestData data) {
@@ -78,12 +73,6 @@ final class RequestDeduplicator {
     } else if (request instanceof LeaveGroupRequestData data) {
       keepFirst(data.members(), it -> it.memberId() + "\0" + it.groupInstanceId());
       limitRepeatedGroupId(data.groupId(), data.members().size());
-    } else if (request instanceof AlterConfigsRequestData data) {
-      requireDistinct(data.resources(), it -> it.resourceType() + " " + it.resourceName());
-    } else if (request instanceof IncrementalAlterConfigsRequestData data) {
-      requireDistinct(data.resources(), it -> it.resourceType() + " " + it.resourceName());
-    } else if (request instanceof CreatePartitionsRequestData data) {
-      requireDistinct(data.topics(), it -> it.name());
     } else if (request instanceof OffsetDeleteRequestData data) {
       limitRepeatedGroupId(data.groupId(), data.topics().size());
       RequestDeduplicator deduplicator = new RequestDeduplicator();
@@ -133,14 +122,6 @@ final class RequestDeduplicator {
       String topic, List<T> partitions, Function<T, Integer> indexOf) {
     Set<Integer> seenIndexes = seenPartitions.computeIfAbsent(topic, name -> new HashSet<>());
     return partitions.removeIf(it -> !seenIndexes.add(indexOf.apply(it)));
-  }
-
-  /** Rejects a request that changes the same topic or broker twice, as Kafka does. */
-  private static <T> void requireDistinct(Collection<T> changes, Function<T, String> key) {
-    Set<String> seenKeys = new HashSet<>();
-    if (!changes.stream().allMatch(it -> seenKeys.add(key.apply(it)))) {
-      throw new InvalidRequestException("a request changes the same topic or broker twice");
-    }
   }
 
   /**

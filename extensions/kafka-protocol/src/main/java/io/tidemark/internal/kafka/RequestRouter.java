@@ -32,8 +32,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.apache.kafka.common.errors.InvalidRegularExpression;
 import org.apache.kafka.common.errors.InvalidRequestException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
-import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersion;
 import org.apache.kafka.common.message.ApiVersionsResponseData.ApiVersionCollection;
 import org.apache.kafka.common.message.ApiVersionsResponseData.FinalizedFeatureKey;
 import org.apache.kafka.common.message.ApiVersionsResponseData.SupportedFeatureKey;
@@ -69,6 +69,8 @@ final class RequestRouter {
   /** Limits the combined memory of the connections' buffers and of fetches in progress. */
   final ClientMemoryLimiter clientMemory;
 
+  private final int brokerId;
+  private final BrokerApi broker;
   private final ApiHandlers handlers;
   private final RateLimitedLogger warnings =
       new RateLimitedLogger(EscapingLogger.of(RequestRouter.class));
@@ -90,7 +92,8 @@ final class RequestRouter {
       KafkaSettings settings,
       Memory memory,
       Executor networkThread) {
-    BrokerApi broker = new ResponseDispatchingBroker(networkThread::execute, localBroker);
+    this.brokerId = brokerId;
+    this.broker = new ResponseDispatchingBroker(networkThread::execute, localBroker);
     this.networkThread = networkThread;
     this.clientMemory = memory.clients();
     this.pendingLeaderships = new PendingLeaderships(brokerId, broker);
@@ -111,8 +114,8 @@ final class RequestRouter {
     handlers.register(
         ApiKeys.OFFSET_FOR_LEADER_EPOCH,
         new OffsetsForLeaderEpochRequests(broker)::handleOffsetForLeaderEpoch);
-    registerGroupApis(brokerId, broker);
-    registerTransactionApis(brokerId, broker);
+    registerGroupApis();
+    registerTransactionApis();
     AclRequests acls = new AclRequests(broker);
     handlers.registerAsync(ApiKeys.DESCRIBE_ACLS, acls::handleDescribeAcls);
     handlers.registerAsync(ApiKeys.CREATE_ACLS, acls::handleCreateAcls);
@@ -125,7 +128,7 @@ final class RequestRouter {
       handlers.register(ApiKeys.SASL_HANDSHAKE, RequestRouter::rejectSaslRequest);
       handlers.register(ApiKeys.SASL_AUTHENTICATE, RequestRouter::rejectSaslRequest);
     }
-    handlers.supportedApis().forEach(api -> supportedVersions.add(supportedVersionsOf(api)));
+    handlers.supportedApis().forEach(api -> supportedVersions.add(AdvertisedVersions.of(api)));
   }
 
   private static void rejectSaslRequest(
@@ -133,7 +136,7 @@ final class RequestRouter {
     respond.accept(request.getErrorResponse(Errors.ILLEGAL_SASL_STATE.exception()));
   }
 
-  private void registerGroupApis(int brokerId, BrokerApi broker) {
+  private void registerGroupApis() {
     ClassicMembershipRequests memberships = new ClassicMembershipRequests(broker);
     GroupOffsetRequests offsets = new GroupOffsetRequests(broker);
     handlers.register(
@@ -152,7 +155,7 @@ final class RequestRouter {
         ApiKeys.TXN_OFFSET_COMMIT, new TxnOffsetCommitRequests(broker)::handleTxnOffsetCommit);
   }
 
-  private void registerTransactionApis(int brokerId, BrokerApi broker) {
+  private void registerTransactionApis() {
     var transactions = new TransactionRequests(broker);
     var listings = new TransactionListingRequests(brokerId, broker);
     var hanging = new HangingTransactionRequests(broker);
@@ -164,19 +167,6 @@ final class RequestRouter {
     handlers.register(ApiKeys.DESCRIBE_TRANSACTIONS, listings::handleDescribeTransactions);
     handlers.register(ApiKeys.DESCRIBE_PRODUCERS, hanging::handleDescribeProducers);
     handlers.register(ApiKeys.WRITE_TXN_MARKERS, hanging::handleWriteTxnMarkers);
-  }
-
-  private static ApiVersion supportedVersionsOf(ApiKeys api) {
-    // Advertise Produce from version 0, because old releases of librdkafka otherwise disable
-    // compression.
-    short oldest = api == ApiKeys.PRODUCE ? 0 : api.oldestVersion();
-    return new ApiVersion()
-        .setApiKey(api.id)
-        .setMinVersion(oldest)
-        .setMaxVersion(
-            api == ApiKeys.ADD_PARTITIONS_TO_TXN
-                ? TransactionRequests.LAST_CLIENT_VERSION
-                : api.latestVersion(false));
   }
 
   /**
@@ -214,12 +204,18 @@ final class RequestRouter {
       RequestExchange exchange) {
     RequestContext context = parsed.context();
     AbstractRequest request = parsed.request();
+    AdminRequestTimeout timeout =
+        AdminRequestTimeout.start(
+            request,
+            broker,
+            response ->
+                networkThread.execute(() -> sendResponse(response, context, connection, exchange)));
     Caller caller =
         new Caller(
             Caller.Kind.CLIENT,
             context.principal().getName(),
             context.clientAddress.getHostAddress(),
-            exchange::isConnectionOpen);
+            () -> exchange.isConnectionOpen() && timeout.isPending());
     if (request instanceof ProduceRequest produce && produce.acks() == 0) {
       // The port retries this write if the leader is overloaded, and later writes must not overtake
       // the retry.
@@ -228,15 +224,14 @@ final class RequestRouter {
     var client =
         new KafkaClientIdentity(
             caller, context.header.clientId(), connection.number().assignTo(request));
-    Consumer<AbstractResponse> respond =
-        response ->
-            networkThread.execute(() -> sendResponse(response, context, connection, exchange));
+
     return new RequestsAwaitingLeadership.Request(
         pendingLeaderships.waitConditionsFor(request),
         System.nanoTime(),
         () ->
             catchUp.runWhenCaughtUp(
-                request, () -> dispatch(request, context.header, client, exchange, respond)));
+                request,
+                () -> dispatch(request, context.header, client, exchange, timeout::respond)));
   }
 
   /**
@@ -290,9 +285,22 @@ final class RequestRouter {
       respond.accept(request.getErrorResponse(0, Errors.UNSUPPORTED_VERSION.exception()));
     } else if (!request.isValid()) {
       respond.accept(request.getErrorResponse(0, Errors.INVALID_REQUEST.exception()));
+    } else if (expectsAnotherNode(request.data())) {
+      respond.accept(request.getErrorResponse(0, Errors.REBOOTSTRAP_REQUIRED.exception()));
     } else {
       respond.accept(apiVersionsResponse(request.version()));
     }
+  }
+
+  /** Returns whether the client knows this address as another node's or cluster's (KIP-1242). */
+  private boolean expectsAnotherNode(ApiVersionsRequestData request) {
+    if (request.clusterId() == null) {
+      return false;
+    }
+    // A node that has just started may not know its cluster yet.
+    var clusterId = broker.image().clusterId();
+    boolean isOtherCluster = clusterId != null && !request.clusterId().equals(clusterId.toString());
+    return isOtherCluster || request.nodeId() != brokerId;
   }
 
   /**

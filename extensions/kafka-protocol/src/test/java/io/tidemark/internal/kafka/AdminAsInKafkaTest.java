@@ -28,13 +28,23 @@ import org.apache.kafka.clients.admin.DescribeClusterOptions;
 import org.apache.kafka.clients.admin.DescribeTopicsOptions;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.common.KafkaFuture;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.errors.InvalidConfigurationException;
 import org.apache.kafka.common.errors.ResourceNotFoundException;
 import org.apache.kafka.common.errors.TopicExistsException;
+import org.apache.kafka.common.errors.VoterNotFoundException;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterConfigsRequestData.AlterConfigsResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData.AlterableConfig;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.CreatePartitionsRequestData;
+import org.apache.kafka.common.message.CreatePartitionsResponseData;
+import org.apache.kafka.common.message.CreateTopicsRequestData;
+import org.apache.kafka.common.message.CreateTopicsResponseData;
+import org.apache.kafka.common.message.DeleteTopicsRequestData;
+import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
@@ -333,5 +343,77 @@ class AdminAsInKafkaTest {
     assertFails(
         ResourceNotFoundException.class,
         admin.describeUserScramCredentials(List.of("nobody")).description("nobody"));
+  }
+
+  @Test
+  void a_topic_that_a_request_names_twice_is_rejected_and_the_other_topics_are_changed()
+      throws Exception {
+    String twice = BROKERS.topic(1);
+    String once = BROKERS.topic(1);
+    var creation = new CreateTopicsRequestData().setTimeoutMs(60_000);
+    var growth = new CreatePartitionsRequestData().setTimeoutMs(60_000);
+    var deletion = new DeleteTopicsRequestData().setTimeoutMs(60_000);
+    for (String name : List.of(twice, once, twice)) {
+      creation
+          .topics()
+          .add(
+              new CreateTopicsRequestData.CreatableTopic()
+                  .setName(name + "-new")
+                  .setNumPartitions(1)
+                  .setReplicationFactor((short) 1));
+      growth
+          .topics()
+          .add(
+              new CreatePartitionsRequestData.CreatePartitionsTopic()
+                  .setName(name)
+                  .setCount(2)
+                  .setAssignments(null));
+      deletion.topicNames().add(name);
+    }
+
+    CreateTopicsResponseData created = ThreeBrokers.sendRequest(BROKERS.node(1), creation, 5);
+    CreatePartitionsResponseData grown = ThreeBrokers.sendRequest(BROKERS.node(1), growth, 2);
+    DeleteTopicsResponseData deleted = ThreeBrokers.sendRequest(BROKERS.node(1), deletion, 5);
+
+    assertThat(created.topics())
+        .extracting(it -> it.name() + " " + it.errorCode())
+        .containsExactlyInAnyOrder(twice + "-new 42", once + "-new 0");
+    assertThat(grown.results())
+        .extracting(it -> it.name() + " " + it.errorCode())
+        .containsExactlyInAnyOrder(twice + " 42", once + " 0");
+    assertThat(deleted.responses())
+        .extracting(it -> it.name() + " " + it.errorCode())
+        .containsExactlyInAnyOrder(twice + " 42", once + " 0");
+    assertThat(admin.describeTopics(List.of(twice)).allTopicNames().get().get(twice).partitions())
+        .hasSize(1);
+  }
+
+  @Test
+  void a_client_that_expects_another_cluster_or_node_is_told_to_bootstrap_again() throws Exception {
+    String clusterId = admin.describeCluster().clusterId().get();
+
+    assertEquals(Errors.NONE, greetNode1As(clusterId, 1));
+    assertEquals(Errors.REBOOTSTRAP_REQUIRED, greetNode1As(clusterId, 2));
+    assertEquals(Errors.REBOOTSTRAP_REQUIRED, greetNode1As("another-cluster", 1));
+  }
+
+  private static Errors greetNode1As(String clusterId, int nodeId) throws Exception {
+    var request =
+        new ApiVersionsRequestData()
+            .setClientSoftwareName("test")
+            .setClientSoftwareVersion("1")
+            .setClusterId(clusterId)
+            .setNodeId(nodeId);
+    ApiVersionsResponseData response = ThreeBrokers.sendRequest(BROKERS.node(1), request, 5);
+    return Errors.forCode(response.errorCode());
+  }
+
+  @Test
+  void removing_a_voter_with_another_directory_id_fails_and_keeps_the_voter() throws Exception {
+    BROKERS.kit();
+
+    assertFails(VoterNotFoundException.class, admin.removeRaftVoter(2, Uuid.randomUuid()).all());
+
+    assertThat(admin.describeMetadataQuorum().quorumInfo().get().voters()).hasSize(3);
   }
 }

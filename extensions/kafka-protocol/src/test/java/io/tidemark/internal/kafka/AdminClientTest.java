@@ -1,6 +1,7 @@
 package io.tidemark.internal.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertInstanceOf;
@@ -9,6 +10,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.testkit.TidemarkTestKit;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -28,6 +30,7 @@ import org.apache.kafka.clients.admin.RaftVoterEndpoint;
 import org.apache.kafka.clients.producer.ProducerRecord;
 import org.apache.kafka.common.KafkaFuture;
 import org.apache.kafka.common.Metric;
+import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.config.ConfigResource;
@@ -36,9 +39,18 @@ import org.apache.kafka.common.errors.GroupNotEmptyException;
 import org.apache.kafka.common.errors.InvalidReplicationFactorException;
 import org.apache.kafka.common.errors.InvalidRequestException;
 import org.apache.kafka.common.errors.VoterNotFoundException;
+import org.apache.kafka.common.message.ApiVersionsRequestData;
+import org.apache.kafka.common.message.ApiVersionsResponseData;
+import org.apache.kafka.common.message.DescribeQuorumResponseData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
+import org.apache.kafka.common.message.IncrementalAlterConfigsResponseData;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 import org.apache.kafka.common.quota.ClientQuotaFilter;
 import org.apache.kafka.common.quota.ClientQuotaFilterComponent;
+import org.apache.kafka.common.requests.DescribeQuorumRequest;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -266,5 +278,75 @@ class AdminClientTest {
     assertEquals(
         Map.of(bob, Map.of("producer_byte_rate", 0x1p30, "consumer_byte_rate", 1000.0)),
         admin.describeClientQuotas(onlyBob).entities().get());
+  }
+
+  private static <T extends ApiMessage> T send(ApiMessage request, int version) throws IOException {
+    return ThreeBrokers.sendRequest(new Node(1, "127.0.0.1", PORT), request, version);
+  }
+
+  @Test
+  void every_advertised_version_is_pinned_within_the_stable_versions_of_kafkas_library()
+      throws Exception {
+    ApiVersionsResponseData response = send(new ApiVersionsRequestData(), 0);
+
+    assertThat(response.apiKeys())
+        .hasSizeGreaterThan(40)
+        .allSatisfy(
+            it -> {
+              ApiKeys api = ApiKeys.forId(it.apiKey());
+              assertThat(it).isEqualTo(AdvertisedVersions.of(api));
+              assertThat(it.maxVersion()).isBetween(api.oldestVersion(), api.latestVersion(false));
+            });
+  }
+
+  @Test
+  void adding_a_voter_with_another_directory_id_is_rejected() {
+    var endpoints = Set.of(new RaftVoterEndpoint("CONTROLLER", "127.0.0.1", PORT));
+
+    assertThatThrownBy(admin.addRaftVoter(1, Uuid.randomUuid(), endpoints).all()::get)
+        .hasCauseInstanceOf(InvalidRequestException.class)
+        .hasMessageContaining("does not have the directory ID");
+  }
+
+  @Test
+  void describing_the_quorum_of_another_topic_fails() throws Exception {
+    DescribeQuorumResponseData response =
+        send(DescribeQuorumRequest.singletonRequest(new TopicPartition("orders", 0)), 1);
+
+    assertThat(response.topics().getFirst().partitions().getFirst().errorCode())
+        .isEqualTo(Errors.UNKNOWN_TOPIC_OR_PARTITION.code());
+  }
+
+  @Test
+  void a_topic_whose_settings_one_request_changes_twice_is_rejected() throws Exception {
+    KIT.createTopic("repeated", 1);
+    var request = new IncrementalAlterConfigsRequestData();
+    for (int i = 0; i < 2; i++) {
+      request
+          .resources()
+          .add(
+              new IncrementalAlterConfigsRequestData.AlterConfigsResource()
+                  .setResourceType(ConfigResource.Type.TOPIC.id())
+                  .setResourceName("repeated"));
+    }
+
+    IncrementalAlterConfigsResponseData response = send(request, 1);
+
+    assertThat(response.responses())
+        .extracting(it -> it.errorMessage())
+        .containsExactly("the request names TOPIC 'repeated' more than once");
+  }
+
+  @Test
+  void sizes_and_durations_with_units_are_accepted_and_described_in_kafkas_units()
+      throws Exception {
+    NewTopic topic =
+        new NewTopic("units", 1, (short) 1)
+            .configs(Map.of("retention.bytes", "10 GiB", "retention.ms", "7 d"));
+
+    Config created = admin.createTopics(List.of(topic)).config("units").get();
+
+    assertEquals("10737418240", created.get("retention.bytes").value());
+    assertEquals("604800000", created.get("retention.ms").value());
   }
 }

@@ -158,7 +158,7 @@ public final class AclRequests {
         response -> {
           if (response instanceof ControllerResponse.Failed failed) {
             result.completeExceptionally(
-                Errors.forCode(KafkaErrors.codeOf(failed.error())).exception(failed.message()));
+                KafkaErrors.closestTo(failed.error()).exception(failed.message()));
           } else {
             result.complete(response);
           }

@@ -7,11 +7,11 @@ import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.metadata.MetadataImage;
 import io.tidemark.internal.metadata.RegisteredBroker;
-import io.tidemark.internal.protocol.controller.ControllerRequest;
 import io.tidemark.internal.protocol.controller.ControllerRequest.AddVoter;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DescribeQuorum;
 import io.tidemark.internal.protocol.controller.ControllerRequest.RemoveVoter;
 import io.tidemark.internal.protocol.controller.ControllerRequest.UnregisterBroker;
+import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.QuorumDescribed;
 import io.tidemark.internal.protocol.controller.QuorumDescription;
 import io.tidemark.internal.security.Caller;
@@ -20,6 +20,8 @@ import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
+import org.apache.kafka.common.TopicPartition;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.AddRaftVoterResponseData;
 import org.apache.kafka.common.message.DescribeClusterResponseData;
@@ -100,6 +102,15 @@ public final class ClusterRequests {
 
   public void handleDescribeQuorum(
       DescribeQuorumRequest request, Caller caller, Consumer<AbstractResponse> respond) {
+    if (!request
+        .data()
+        .equals(DescribeQuorumRequest.singletonRequest(new TopicPartition(METADATA_TOPIC, 0)))) {
+      respond.accept(
+          new DescribeQuorumResponse(
+              DescribeQuorumRequest.getPartitionLevelErrorResponse(
+                  request.data(), Errors.UNKNOWN_TOPIC_OR_PARTITION)));
+      return;
+    }
     broker.sendToController(
         caller,
         new DescribeQuorum(),
@@ -110,7 +121,7 @@ public final class ClusterRequests {
           } else {
             response =
                 new DescribeQuorumResponseData()
-                    .setErrorCode(KafkaErrors.codeOf(result.error()))
+                    .setErrorCode(KafkaErrors.codeOf(result.error(), request))
                     .setErrorMessage(null);
           }
           respond.accept(new DescribeQuorumResponse(response));
@@ -168,12 +179,14 @@ public final class ClusterRequests {
   }
 
   /**
-   * Adds a voter by its ID. The directory ID and listeners in the request are ignored, because the
-   * controller takes them from the node's broker registration.
+   * Adds a registered broker to the voters. The listeners in the request are not needed, because
+   * the controller takes the address from the node's registration.
    */
   public CompletableFuture<AbstractResponse> handleAddRaftVoter(
       AddRaftVoterRequest request, Caller caller) {
-    return changeVoters(request.data().clusterId(), new AddVoter(request.data().voterId()), caller)
+    return ifSameCluster(
+            request.data().clusterId(),
+            () -> addVoter(request.data().voterId(), request.data().voterDirectoryId(), caller))
         .thenApply(
             error ->
                 new AddRaftVoterResponse(
@@ -184,8 +197,9 @@ public final class ClusterRequests {
 
   public CompletableFuture<AbstractResponse> handleRemoveRaftVoter(
       RemoveRaftVoterRequest request, Caller caller) {
-    return changeVoters(
-            request.data().clusterId(), new RemoveVoter(request.data().voterId()), caller)
+    return ifSameCluster(
+            request.data().clusterId(),
+            () -> removeVoter(request.data().voterId(), request.data().voterDirectoryId(), caller))
         .thenApply(
             error ->
                 new RemoveRaftVoterResponse(
@@ -194,19 +208,59 @@ public final class ClusterRequests {
                         .setErrorMessage(error.message())));
   }
 
+  private CompletableFuture<ApiError> addVoter(int id, Uuid directoryId, Caller caller) {
+    RegisteredBroker node = broker.image().brokers().get(id);
+    if (node != null && !TopicResolver.kafkaUuidOf(node.directoryId()).equals(directoryId)) {
+      return ControllerGateway.rejection(
+          Errors.INVALID_REQUEST, describeOtherDirectory(id, directoryId));
+    }
+    return controller.forward(caller, new AddVoter(id));
+  }
+
   /**
-   * Forwards a change of the voters to the controller, unless the client has named another cluster.
+   * Removes a voter if it has the given directory ID. A request that was meant for a lost disk must
+   * not remove the node that has replaced it.
+   */
+  private CompletableFuture<ApiError> removeVoter(int id, Uuid directoryId, Caller caller) {
+    CompletableFuture<ControllerResponse> description = new CompletableFuture<>();
+    broker.sendToController(Caller.APPLICATION, new DescribeQuorum(), description::complete);
+    return description.thenCompose(
+        result -> {
+          if (!(result instanceof QuorumDescribed described)) {
+            return ControllerGateway.rejection(KafkaErrors.closestTo(result.error()), null);
+          }
+          boolean hasOtherDirectory =
+              described.quorum().voters().stream()
+                  .anyMatch(
+                      it ->
+                          it.brokerId() == id
+                              && !TopicResolver.kafkaUuidOf(it.directoryId()).equals(directoryId));
+          if (hasOtherDirectory) {
+            return ControllerGateway.rejection(
+                Errors.VOTER_NOT_FOUND, describeOtherDirectory(id, directoryId));
+          }
+          return controller.forward(caller, new RemoveVoter(id));
+        });
+  }
+
+  private static String describeOtherDirectory(int id, Uuid directoryId) {
+    return "node %s does not have the directory ID %s; look it up with kafka-metadata-quorum describe --replication"
+        .formatted(id, directoryId);
+  }
+
+  /**
+   * Makes a change of the voters, unless the client has named another cluster.
    *
    * @param clusterId the cluster ID that the client expects, or null if it has sent none
    */
-  private CompletableFuture<ApiError> changeVoters(
-      @Nullable String clusterId, ControllerRequest change, Caller caller) {
+  private CompletableFuture<ApiError> ifSameCluster(
+      @Nullable String clusterId, Supplier<CompletableFuture<ApiError>> change) {
     String localClusterId = String.valueOf(broker.image().clusterId());
     if (clusterId != null && !clusterId.equals(localClusterId)) {
       return ControllerGateway.rejection(
           Errors.INCONSISTENT_CLUSTER_ID, "this is cluster " + localClusterId);
     }
-    return controller.forward(caller, change);
+    return change.get();
   }
 
   public CompletableFuture<AbstractResponse> handleUnregisterBroker(

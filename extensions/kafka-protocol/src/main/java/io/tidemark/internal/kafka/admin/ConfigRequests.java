@@ -58,11 +58,11 @@ public final class ConfigRequests {
   private final BrokerApi broker;
   private final KafkaSettings settings;
   private final ControllerGateway controller;
-  private final ConcurrentSteps changes;
+  private final DistinctChanges changes;
 
   public ConfigRequests(
       int brokerId, BrokerApi broker, KafkaSettings settings, ConcurrentSteps changes) {
-    this.changes = changes;
+    this.changes = new DistinctChanges(changes);
     this.brokerId = brokerId;
     this.broker = broker;
     this.settings = settings;
@@ -129,9 +129,9 @@ public final class ConfigRequests {
     return changes
         .run(
             request.data().resources(),
-            resource ->
-                alterResourceConfigs(resource, request.data().validateOnly(), caller)
-                    .thenApply(error -> toIncrementalResult(resource, error)))
+            resource -> labelOf(resource.resourceType(), resource.resourceName()),
+            resource -> alterResourceConfigs(resource, request.data().validateOnly(), caller),
+            ConfigRequests::toIncrementalResult)
         .thenApply(
             results ->
                 new IncrementalAlterConfigsResponse(
@@ -176,8 +176,8 @@ public final class ConfigRequests {
     }
     try {
       for (AlterableConfig change : resource.configs()) {
-        keysToReset.add(KafkaTopicConfigs.toTidemarkName(change.name()));
-        KafkaTopicConfigs.putTranslated(
+        keysToReset.add(change.name());
+        KafkaTopicConfigs.putValidated(
             change.name(), valueAfter(change, resource.resourceName()), newValues);
       }
     } catch (ConfigException e) {
@@ -219,9 +219,9 @@ public final class ConfigRequests {
     return changes
         .run(
             request.data().resources(),
-            resource ->
-                replaceResourceConfigs(resource, request.validateOnly(), caller)
-                    .thenApply(error -> toResult(resource, error)))
+            resource -> labelOf(resource.resourceType(), resource.resourceName()),
+            resource -> replaceResourceConfigs(resource, request.validateOnly(), caller),
+            ConfigRequests::toResult)
         .thenApply(
             results ->
                 new AlterConfigsResponse(new AlterConfigsResponseData().setResponses(results)));
@@ -251,7 +251,7 @@ public final class ConfigRequests {
     try {
       resource
           .configs()
-          .forEach(it -> KafkaTopicConfigs.putTranslated(it.name(), it.value(), newValues));
+          .forEach(it -> KafkaTopicConfigs.putValidated(it.name(), it.value(), newValues));
     } catch (ConfigException e) {
       return ControllerGateway.rejection(Errors.INVALID_CONFIG, e.getMessage());
     }
@@ -276,6 +276,10 @@ public final class ConfigRequests {
       return ControllerGateway.rejection(Errors.INVALID_REQUEST, NOT_CHANGEABLE);
     }
     return controller.forward(caller, change);
+  }
+
+  private static String labelOf(byte resourceType, String name) {
+    return "%s '%s'".formatted(ConfigResource.Type.forId(resourceType), name);
   }
 
   private static SettingsOwner brokerSettingsOwner(String resourceName) {

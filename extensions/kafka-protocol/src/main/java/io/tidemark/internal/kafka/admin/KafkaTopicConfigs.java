@@ -9,6 +9,7 @@ import static org.apache.kafka.common.config.ConfigDef.ValidString.in;
 
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.metadata.TopicImage;
+import io.tidemark.internal.settings.TopicSettingAliases;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -26,8 +27,8 @@ import org.apache.kafka.common.requests.DescribeConfigsResponse.ConfigType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Translates topic settings between Kafka's names and units, such as {@code retention.ms}, and
- * Tidemark's, for the admin requests that create, configure or describe topics.
+ * Validates and describes topic settings under Kafka's names and units, such as {@code
+ * retention.ms}, for the admin requests that create, configure or describe topics.
  *
  * <p>Values are validated with Kafka's types and ranges. Kafka settings that have no effect in
  * Tidemark, such as {@code segment.ms}, are accepted so that existing tools keep working. If a
@@ -38,21 +39,7 @@ final class KafkaTopicConfigs {
   /** The name of the read-only entry that lists which of a topic's settings Tidemark ignores. */
   private static final String WITHOUT_EFFECT = "tidemark.without.effect";
 
-  private static final String UNLIMITED = "unlimited";
   private static final Pattern THROTTLED_REPLICA = Pattern.compile("\\*|\\d+:\\d+|");
-
-  /** Maps Kafka's setting names to Tidemark's. Settings that are not listed have the same name. */
-  private static final Map<String, String> TIDEMARK_NAMES =
-      Map.of(
-          "cleanup.policy", TopicConfig.CLEANUP_POLICY,
-          "max.message.bytes", TopicConfig.MAX_MESSAGE_BYTES,
-          "message.timestamp.after.max.ms", TopicConfig.TIMESTAMP_AFTER_MAX,
-          "message.timestamp.before.max.ms", TopicConfig.TIMESTAMP_BEFORE_MAX,
-          "message.timestamp.type", TopicConfig.TIMESTAMP_TYPE,
-          "min.insync.replicas", TopicConfig.MIN_INSYNC_REPLICAS,
-          "retention.bytes", TopicConfig.RETENTION_BYTES,
-          "retention.ms", TopicConfig.RETENTION_TIME,
-          "unclean.leader.election.enable", TopicConfig.UNCLEAN_LEADER_ELECTION);
 
   /**
    * The type, default and allowed values of one of Kafka's topic settings.
@@ -144,14 +131,6 @@ final class KafkaTopicConfigs {
   }
 
   /**
-   * Returns Tidemark's name for a Kafka setting. An unknown name is returned unchanged, so that the
-   * controller rejects it.
-   */
-  static String toTidemarkName(String kafkaName) {
-    return TIDEMARK_NAMES.getOrDefault(kafkaName, kafkaName);
-  }
-
-  /**
    * Checks that items can be appended to this setting or subtracted from it.
    *
    * @throws ConfigException if Kafka defines the setting with a type other than a list
@@ -163,17 +142,19 @@ final class KafkaTopicConfigs {
   }
 
   /**
-   * Validates a Kafka setting, and adds it to {@code configs} with Tidemark's name and unit. A null
-   * value adds nothing, so the default applies.
+   * Validates a Kafka setting, and adds it to {@code configs}, which the request to the controller
+   * translates. A null value adds nothing, so the default applies.
    *
    * @throws ConfigException if Kafka would reject the value
    */
-  static void putTranslated(String name, @Nullable String value, Map<String, String> configs) {
+  static void putValidated(String name, @Nullable String value, Map<String, String> configs) {
     if (value == null || name.equals(WITHOUT_EFFECT)) {
       return;
     }
     Definition definition = DEFINITIONS.get(name);
-    if (definition == null) {
+    // Kafka's types have no units, so the controller validates a value such as "10 GiB".
+    boolean isTranslated = !TopicSettingAliases.storedNameOf(name).equals(name);
+    if (definition == null || (isTranslated && TopicSettingAliases.hasUnit(value))) {
       configs.put(name, value);
       return;
     }
@@ -184,23 +165,12 @@ final class KafkaTopicConfigs {
     if (definition.validator() != null) {
       definition.validator().ensureValid(name, parsed);
     }
-    configs.put(
-        toTidemarkName(name),
-        toTidemarkValue(name, ConfigDef.convertToString(parsed, definition.type())));
-  }
-
-  private static String toTidemarkValue(String name, String value) {
-    return switch (name) {
-      case "retention.bytes" -> value.startsWith("-") ? UNLIMITED : value;
-      case "retention.ms" -> value.equals("-1") ? UNLIMITED : value + " ms";
-      case "message.timestamp.after.max.ms", "message.timestamp.before.max.ms" ->
-          Long.parseLong(value) == Long.MAX_VALUE ? UNLIMITED : value + " ms";
-      // A list that is too long to store can be replaced by a wildcard, because the node's throttle
-      // ignores which replicas are listed.
-      case "follower.replication.throttled.replicas", "leader.replication.throttled.replicas" ->
-          value.length() > TopicConfig.MAX_VALUE_LENGTH ? "*" : value;
-      default -> value;
-    };
+    String text = ConfigDef.convertToString(parsed, definition.type());
+    // A list that is too long to store can be replaced by a wildcard, because the node's throttle
+    // ignores which replicas are listed.
+    boolean isLongList =
+        name.endsWith(".throttled.replicas") && text.length() > TopicConfig.MAX_VALUE_LENGTH;
+    configs.put(name, isLongList ? "*" : text);
   }
 
   /**
@@ -214,7 +184,9 @@ final class KafkaTopicConfigs {
     DEFINITIONS.forEach(
         (name, it) ->
             values.put(
-                name, configured.getOrDefault(toTidemarkName(name), it.defaultValue().toString())));
+                name,
+                configured.getOrDefault(
+                    TopicSettingAliases.storedNameOf(name), it.defaultValue().toString())));
     values.put("max.message.bytes", String.valueOf(config.maxMessageBytes()));
     values.put("message.timestamp.after.max.ms", formatLimit(config.timestamps().afterMaxMs()));
     values.put("message.timestamp.before.max.ms", formatLimit(config.timestamps().beforeMaxMs()));
@@ -259,7 +231,7 @@ final class KafkaTopicConfigs {
     if (definition == null) {
       throw new IllegalStateException("the topic setting " + name + " has no definition");
     }
-    boolean isOverridden = topic.configs().containsKey(toTidemarkName(name));
+    boolean isOverridden = topic.configs().containsKey(TopicSettingAliases.storedNameOf(name));
     return configEntry(
             name,
             value,

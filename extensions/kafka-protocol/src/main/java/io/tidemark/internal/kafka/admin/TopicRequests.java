@@ -17,6 +17,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.CreateTopic;
 import io.tidemark.internal.protocol.controller.ControllerRequest.DeleteTopic;
 import io.tidemark.internal.protocol.metadata.ReplicaCount;
 import io.tidemark.internal.security.Caller;
+import io.tidemark.internal.settings.TopicSettingAliases;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -67,10 +68,10 @@ public final class TopicRequests {
   private final BrokerApi broker;
   private final NewTopicDefaults defaults;
   private final ControllerGateway controller;
-  private final ConcurrentSteps changes;
+  private final DistinctChanges changes;
 
   public TopicRequests(BrokerApi broker, NewTopicDefaults defaults, ConcurrentSteps changes) {
-    this.changes = changes;
+    this.changes = new DistinctChanges(changes);
     this.broker = broker;
     this.defaults = defaults;
     this.controller = new ControllerGateway(broker);
@@ -82,15 +83,19 @@ public final class TopicRequests {
     return changes
         .run(
             request.data().topics(),
-            topic ->
-                createTopic(topic, validateOnly, caller)
-                    .thenApply(error -> toCreationResult(topic, validateOnly, error, caller)))
+            topic -> labelOf(topic.name()),
+            topic -> createTopic(topic, validateOnly, caller),
+            (topic, error) -> toCreationResult(topic, validateOnly, error, caller))
         .thenApply(
             results -> {
               var response = new CreateTopicsResponseData();
               response.topics().addAll(results);
               return new CreateTopicsResponse(response);
             });
+  }
+
+  private static String labelOf(String topic) {
+    return "topic '%s'".formatted(topic);
   }
 
   private CompletableFuture<ApiError> createTopic(
@@ -127,7 +132,7 @@ public final class TopicRequests {
 
   private static Map<String, String> configsOf(CreatableTopic topic) {
     Map<String, String> configs = new HashMap<>();
-    topic.configs().forEach(it -> KafkaTopicConfigs.putTranslated(it.name(), it.value(), configs));
+    topic.configs().forEach(it -> KafkaTopicConfigs.putValidated(it.name(), it.value(), configs));
     return configs;
   }
 
@@ -162,7 +167,7 @@ public final class TopicRequests {
             defaults.configs(),
             TopicConfig.DEFAULT,
             /* hasGrown= */ false)
-        .withConfigs(configsOf(topicRequest));
+        .withConfigs(TopicSettingAliases.toStored(configsOf(topicRequest)));
   }
 
   /**
@@ -211,7 +216,9 @@ public final class TopicRequests {
     return changes
         .run(
             request.topics(),
-            topic -> deleteTopic(topic, caller).thenApply(error -> toDeletionResult(topic, error)))
+            topic -> labelOf(topic.name() == null ? topic.topicId().toString() : topic.name()),
+            topic -> deleteTopic(topic, caller),
+            TopicRequests::toDeletionResult)
         .thenApply(
             results -> {
               var response = new DeleteTopicsResponseData();
@@ -247,9 +254,9 @@ public final class TopicRequests {
     return changes
         .run(
             request.data().topics(),
-            topic ->
-                createPartitions(topic, request.data().validateOnly(), caller)
-                    .thenApply(error -> toGrowthResult(topic, error)))
+            topic -> labelOf(topic.name()),
+            topic -> createPartitions(topic, request.data().validateOnly(), caller),
+            TopicRequests::toGrowthResult)
         .thenApply(
             results ->
                 new CreatePartitionsResponse(
@@ -297,14 +304,18 @@ public final class TopicRequests {
       response.topics().add(topicResponse);
       for (DeleteRecordsPartition partition : topic.partitions()) {
         steps.add(
-            () -> deleteRecords(topic.name(), partition, caller), topicResponse.partitions()::add);
+            () -> deleteRecords(request, topic.name(), partition, caller),
+            topicResponse.partitions()::add);
       }
     }
     return steps.runAll(() -> new DeleteRecordsResponse(response));
   }
 
   private CompletableFuture<DeleteRecordsPartitionResult> deleteRecords(
-      String topic, DeleteRecordsPartition partitionRequest, Caller caller) {
+      DeleteRecordsRequest request,
+      String topic,
+      DeleteRecordsPartition partitionRequest,
+      Caller caller) {
     var result =
         new DeleteRecordsPartitionResult()
             .setPartitionIndex(partitionRequest.partitionIndex())
@@ -333,7 +344,7 @@ public final class TopicRequests {
         deleted ->
             completion.complete(
                 result
-                    .setErrorCode(KafkaErrors.codeOf(deleted.error()))
+                    .setErrorCode(KafkaErrors.codeOf(deleted.error(), request))
                     .setLowWatermark(deleted.logStartOffset())));
     return completion;
   }

@@ -35,7 +35,7 @@ public final class ControllerGateway {
         request,
         (response, offset) -> {
           if (response instanceof Failed failed) {
-            result.complete(new ApiError(KafkaErrors.codeOf(failed.error()), failed.message()));
+            result.complete(new ApiError(KafkaErrors.closestTo(failed.error()), failed.message()));
           } else {
             MetadataCatchUp.awaitOffset(broker, offset, () -> result.complete(ApiError.NONE));
           }

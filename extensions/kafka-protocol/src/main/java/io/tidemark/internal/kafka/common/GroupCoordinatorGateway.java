@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends requests from the Kafka API handlers to the consumer group coordinator on this node.
@@ -84,14 +85,8 @@ public final class GroupCoordinatorGateway {
     return response;
   }
 
-  /**
-   * Returns the response's Kafka error code. A timeout is reported as a coordinator that is still
-   * loading, because all Kafka clients retry after that error.
-   */
-  public static short errorCodeOf(GroupResponse response) {
-    return KafkaErrors.codeOf(
-        response.error() == ErrorCode.REQUEST_TIMED_OUT
-            ? ErrorCode.COORDINATOR_LOAD_IN_PROGRESS
-            : response.error());
+  /** Returns the coordinator's explanation of a failure, or null for any other response. */
+  public static @Nullable String errorMessageOf(GroupResponse response) {
+    return response instanceof GroupResponse.Failed failed ? failed.message() : null;
   }
 }

@@ -15,7 +15,7 @@ import java.util.function.Consumer;
 /**
  * Sends requests from the Kafka API handlers to a transaction coordinator on this node. Each
  * partition of the internal transaction topic has its own coordinator, so this class selects the
- * partition for the request. It also replaces error codes that older clients do not know.
+ * partition for the request.
  */
 public final class TransactionCoordinatorGateway {
   private final BrokerApi broker;
@@ -44,34 +44,5 @@ public final class TransactionCoordinatorGateway {
           new PartitionId(topic.id(), request.coordinatorPartition(topic.partitions()));
       broker.sendToReplica(caller, new CoordinatorRequest(partition, request), onResponse);
     }
-  }
-
-  /**
-   * Returns the Kafka error code, with INVALID_PRODUCER_EPOCH in place of PRODUCER_FENCED for older
-   * clients.
-   *
-   * @param supportsFencedError whether the request's version has PRODUCER_FENCED (KIP-588)
-   */
-  public static short errorCodeOf(ErrorCode error, boolean supportsFencedError) {
-    return KafkaErrors.codeOf(
-        error == ErrorCode.PRODUCER_FENCED && !supportsFencedError
-            ? ErrorCode.INVALID_PRODUCER_EPOCH
-            : error);
-  }
-
-  /**
-   * Returns the Kafka error code for a write of records or offsets, replacing transaction errors
-   * that the client would not understand.
-   *
-   * @param supportsAbortableError whether the request's version has TRANSACTION_ABORTABLE (KIP-890)
-   */
-  public static short writeErrorCodeOf(ErrorCode error, boolean supportsAbortableError) {
-    if (error == ErrorCode.INVALID_TXN_STATE || error == ErrorCode.TRANSACTION_ABORTABLE) {
-      return (supportsAbortableError
-              ? ErrorCode.TRANSACTION_ABORTABLE
-              : ErrorCode.INVALID_TXN_STATE)
-          .code();
-    }
-    return errorCodeOf(error, false);
   }
 }

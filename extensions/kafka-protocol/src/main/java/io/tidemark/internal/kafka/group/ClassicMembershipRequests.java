@@ -4,6 +4,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
 import io.tidemark.internal.kafka.common.KafkaClientIdentity;
+import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.SequentialRequests;
 import io.tidemark.internal.protocol.group.ClassicMemberIds;
 import io.tidemark.internal.protocol.group.ClassicMembership;
@@ -79,7 +80,7 @@ public final class ClassicMembershipRequests {
           } else {
             response =
                 new JoinGroupResponseData()
-                    .setErrorCode(GroupCoordinatorGateway.errorCodeOf(result))
+                    .setErrorCode(KafkaErrors.codeOf(result.error(), request))
                     .setMemberId(data.memberId());
           }
           respond.accept(new JoinGroupResponse(response, request.version()));
@@ -153,8 +154,7 @@ public final class ClassicMembershipRequests {
         REBALANCE_TIMEOUT,
         result -> {
           var response =
-              new SyncGroupResponseData()
-                  .setErrorCode(replaceLoadingError(result, Errors.REBALANCE_IN_PROGRESS));
+              new SyncGroupResponseData().setErrorCode(KafkaErrors.codeOf(result.error(), request));
           if (result instanceof Synced synced) {
             response
                 .setProtocolType(data.protocolType())
@@ -163,15 +163,6 @@ public final class ClassicMembershipRequests {
           }
           respond.accept(new SyncGroupResponse(response));
         });
-  }
-
-  /**
-   * Returns the error code, with {@code replacement} in place of COORDINATOR_LOAD_IN_PROGRESS.
-   * Kafka does the same, because clients do not expect that error from SyncGroup or Heartbeat.
-   */
-  private static short replaceLoadingError(GroupResponse result, Errors replacement) {
-    short code = GroupCoordinatorGateway.errorCodeOf(result);
-    return code == Errors.COORDINATOR_LOAD_IN_PROGRESS.code() ? replacement.code() : code;
   }
 
   public void handleHeartbeat(
@@ -184,7 +175,7 @@ public final class ClassicMembershipRequests {
             respond.accept(
                 new HeartbeatResponse(
                     new HeartbeatResponseData()
-                        .setErrorCode(replaceLoadingError(result, Errors.NONE)))));
+                        .setErrorCode(KafkaErrors.codeOf(result.error(), request)))));
   }
 
   public CompletableFuture<AbstractResponse> handleLeaveGroup(
@@ -204,9 +195,9 @@ public final class ClassicMembershipRequests {
                       new MemberResponse()
                           .setMemberId(member.memberId())
                           .setGroupInstanceId(member.groupInstanceId())
-                          .setErrorCode(GroupCoordinatorGateway.errorCodeOf(result)));
+                          .setErrorCode(KafkaErrors.codeOf(result.error(), request)));
               default ->
-                  groupError.set(0, Errors.forCode(GroupCoordinatorGateway.errorCodeOf(result)));
+                  groupError.set(0, Errors.forCode(KafkaErrors.codeOf(result.error(), request)));
             }
           });
     }

@@ -5,6 +5,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
 import io.tidemark.internal.kafka.common.KafkaClientIdentity;
+import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.kafka.common.UntrustedRegex;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -83,12 +84,15 @@ public final class ConsumerHeartbeatRequests {
             data.rebalanceTimeoutMs(),
             data.serverAssignor(),
             data.subscribedTopicNames(),
-            data.subscribedTopicRegex());
+            data.subscribedTopicRegex(),
+            Objects.requireNonNullElse(data.rackId(), ""));
     var heartbeat =
         new ConsumerHeartbeat(
             data.groupId(), member, data.memberEpoch(), ownedPartitions(data), SESSION_TIMEOUT_MS);
     coordinator.send(
-        caller, heartbeat, result -> handleCoordinatorResponse(heartbeat, result, caller, respond));
+        caller,
+        heartbeat,
+        result -> handleCoordinatorResponse(request, heartbeat, result, caller, respond));
   }
 
   /** Returns the partitions that the member owns, or null if they are unchanged. */
@@ -112,6 +116,7 @@ public final class ConsumerHeartbeatRequests {
    * pattern was last matched, it first sends the matching topics to the coordinator.
    */
   private void handleCoordinatorResponse(
+      ConsumerGroupHeartbeatRequest request,
       ConsumerHeartbeat heartbeat,
       GroupResponse result,
       Caller caller,
@@ -120,7 +125,7 @@ public final class ConsumerHeartbeatRequests {
     if (!(result instanceof ConsumerAssigned assigned)
         || assigned.pattern().isEmpty()
         || assigned.matchedAt() == image.nextOffset()) {
-      respond.accept(toHeartbeatResponse(heartbeat, result, false));
+      respond.accept(toHeartbeatResponse(request, heartbeat, result, false));
       return;
     }
     List<String> topics =
@@ -141,6 +146,7 @@ public final class ConsumerHeartbeatRequests {
         matchResult ->
             respond.accept(
                 toHeartbeatResponse(
+                    request,
                     heartbeat,
                     matchResult.error() == ErrorCode.NONE ? assigned : matchResult,
                     true)));
@@ -153,10 +159,13 @@ public final class ConsumerHeartbeatRequests {
    *     topics, so that its assignment may be about to change
    */
   private static AbstractResponse toHeartbeatResponse(
-      ConsumerHeartbeat heartbeat, GroupResponse result, boolean isNewlyMatched) {
+      ConsumerGroupHeartbeatRequest request,
+      ConsumerHeartbeat heartbeat,
+      GroupResponse result,
+      boolean isNewlyMatched) {
     var response =
         new ConsumerGroupHeartbeatResponseData()
-            .setErrorCode(GroupCoordinatorGateway.errorCodeOf(result));
+            .setErrorCode(KafkaErrors.codeOf(result.error(), request));
     if (result instanceof GroupResponse.Failed failure) {
       response.setErrorMessage(failure.message());
     } else {

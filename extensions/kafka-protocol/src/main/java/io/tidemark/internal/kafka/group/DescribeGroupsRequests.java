@@ -6,6 +6,7 @@ import io.tidemark.common.GroupState;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.AuthorizedOperations;
 import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
+import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.SequentialRequests;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.metadata.TopicImage;
@@ -92,8 +93,7 @@ public final class DescribeGroupsRequests {
       steps.add(
           () -> coordinator.send(caller, new DescribeGroup(groupId)),
           result -> {
-            DescribedGroup group =
-                toClassicDescription(result, request.version()).setGroupId(groupId);
+            DescribedGroup group = toClassicDescription(result, request).setGroupId(groupId);
             if (group.errorCode() == 0 && request.data().includeAuthorizedOperations()) {
               group.setAuthorizedOperations(AuthorizedOperations.ofGroup(broker, caller, groupId));
             }
@@ -103,14 +103,17 @@ public final class DescribeGroupsRequests {
     return steps.runAll(() -> new DescribeGroupsResponse(response));
   }
 
-  private DescribedGroup toClassicDescription(GroupResponse response, short version) {
+  private DescribedGroup toClassicDescription(
+      GroupResponse response, DescribeGroupsRequest request) {
     DescribedGroup described = new DescribedGroup().setGroupState("Dead");
     if (!(response instanceof GroupDescribed group)) {
       boolean isError =
-          version >= FIRST_VERSION_WITH_NOT_FOUND_ERROR
+          request.version() >= FIRST_VERSION_WITH_NOT_FOUND_ERROR
               || response.error() != ErrorCode.GROUP_ID_NOT_FOUND;
       if (isError) {
-        described.setErrorCode(GroupCoordinatorGateway.errorCodeOf(response));
+        described
+            .setErrorCode(KafkaErrors.codeOf(response.error(), request))
+            .setErrorMessage(GroupCoordinatorGateway.errorMessageOf(response));
       }
       return described;
     }
@@ -180,7 +183,7 @@ public final class DescribeGroupsRequests {
       steps.add(
           () -> coordinator.send(caller, new DescribeGroup(groupId)),
           result -> {
-            var group = toConsumerDescription(result, caller).setGroupId(groupId);
+            var group = toConsumerDescription(result, request, caller).setGroupId(groupId);
             if (group.errorCode() == 0 && request.data().includeAuthorizedOperations()) {
               group.setAuthorizedOperations(AuthorizedOperations.ofGroup(broker, caller, groupId));
             }
@@ -191,10 +194,12 @@ public final class DescribeGroupsRequests {
   }
 
   private ConsumerGroupDescribeResponseData.DescribedGroup toConsumerDescription(
-      GroupResponse response, Caller caller) {
+      GroupResponse response, ConsumerGroupDescribeRequest request, Caller caller) {
     var described = new ConsumerGroupDescribeResponseData.DescribedGroup();
     if (!(response instanceof GroupDescribed group)) {
-      return described.setErrorCode(GroupCoordinatorGateway.errorCodeOf(response));
+      return described
+          .setErrorCode(KafkaErrors.codeOf(response.error(), request))
+          .setErrorMessage(GroupCoordinatorGateway.errorMessageOf(response));
     }
     if (group.consumerEpoch() == 0) {
       // This error makes the client fall back to DescribeGroups.
@@ -253,6 +258,8 @@ public final class DescribeGroupsRequests {
                   : describedMember.member().instanceId())
           .setClientId(describedMember.member().clientId())
           .setClientHost("/" + describedMember.member().host())
+          .setRackId(
+              describedMember.member().rack().isEmpty() ? null : describedMember.member().rack())
           .setMemberEpoch(describedMember.epoch())
           .setSubscribedTopicNames(describedMember.member().topics())
           .setSubscribedTopicRegex(describedMember.member().pattern())

@@ -3,6 +3,7 @@ package io.tidemark.internal.kafka.group;
 import io.tidemark.common.Acl.Operation;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
+import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.SequentialRequests;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -146,7 +147,8 @@ public final class GroupAdminRequests {
                   .add(
                       new DeletableGroupResult()
                           .setGroupId(id)
-                          .setErrorCode(GroupCoordinatorGateway.errorCodeOf(result))));
+                          .setErrorMessage(GroupCoordinatorGateway.errorMessageOf(result))
+                          .setErrorCode(KafkaErrors.codeOf(result.error(), request))));
     }
     return steps.runAll(() -> new DeleteGroupsResponse(response));
   }
@@ -187,7 +189,7 @@ public final class GroupAdminRequests {
             switch (result.error()) {
               case NONE, GROUP_SUBSCRIBED_TO_TOPIC, TOPIC_AUTHORIZATION_FAILED ->
                   existingPartitions.values().forEach(it -> it.setErrorCode(result.error().code()));
-              default -> response.setErrorCode(GroupCoordinatorGateway.errorCodeOf(result));
+              default -> response.setErrorCode(KafkaErrors.codeOf(result.error(), request));
             }
           });
     }

@@ -2,6 +2,7 @@ package io.tidemark.internal.kafka.group;
 
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
+import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.ResponseCountdown;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -113,7 +114,7 @@ public final class GroupOffsetRequests {
                 data.groupInstanceId(), request.version() < FIRST_VERSION_WITH_MEMBER_EPOCH),
         result -> {
           validPartitions.forEach(
-              partition -> partition.setErrorCode(GroupCoordinatorGateway.errorCodeOf(result)));
+              partition -> partition.setErrorCode(KafkaErrors.codeOf(result.error(), request)));
           respond.accept(new OffsetCommitResponse(response));
         });
   }
@@ -144,7 +145,7 @@ public final class GroupOffsetRequests {
                 markUnstable(new HashSet<>(fetched.unstable()), response);
               }
             } else {
-              response.setErrorCode(GroupCoordinatorGateway.errorCodeOf(offsets));
+              response.setErrorCode(KafkaErrors.codeOf(offsets.error(), request));
             }
             countdown.countDown();
           });

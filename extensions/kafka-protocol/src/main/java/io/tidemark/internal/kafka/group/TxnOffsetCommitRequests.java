@@ -3,8 +3,8 @@ package io.tidemark.internal.kafka.group;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.GroupCoordinatorGateway;
 import io.tidemark.internal.kafka.common.KafkaClientIdentity;
+import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.TopicResolver;
-import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TransactionalProducer;
 import io.tidemark.internal.protocol.group.CommittedOffset;
@@ -30,8 +30,6 @@ import org.apache.kafka.common.requests.TxnOffsetCommitResponse;
  * this node, where they take effect only if the transaction commits.
  */
 public final class TxnOffsetCommitRequests {
-  /** The first TxnOffsetCommit version that supports the error TRANSACTION_ABORTABLE (KIP-890). */
-  private static final int FIRST_VERSION_WITH_ABORTABLE_ERROR = 4;
 
   /** From this version on, the broker adds the group's partition to the transaction (KIP-890). */
   private static final int FIRST_VERSION_WITH_TRANSACTIONS_V2 = 5;
@@ -123,9 +121,6 @@ public final class TxnOffsetCommitRequests {
     coordinator.send(
         client.caller(),
         new CommitInTransaction(commit, producer),
-        result ->
-            onErrorCode.accept(
-                TransactionCoordinatorGateway.writeErrorCodeOf(
-                    result.error(), request.version() >= FIRST_VERSION_WITH_ABORTABLE_ERROR)));
+        result -> onErrorCode.accept(KafkaErrors.codeOf(result.error(), request)));
   }
 }

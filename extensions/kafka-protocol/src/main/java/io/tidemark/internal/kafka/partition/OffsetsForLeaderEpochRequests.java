@@ -60,7 +60,7 @@ public final class OffsetsForLeaderEpochRequests {
                 id, partitionRequest.currentLeaderEpoch(), partitionRequest.leaderEpoch()),
             result -> {
               epochEnd
-                  .setErrorCode(KafkaErrors.codeOf(result.error()))
+                  .setErrorCode(KafkaErrors.codeOf(result.error(), request))
                   .setLeaderEpoch(result.epoch())
                   .setEndOffset(result.endOffset());
               countdown.countDown();

@@ -17,6 +17,7 @@ import org.apache.kafka.common.message.FetchResponseData;
 import org.apache.kafka.common.message.FetchResponseData.EpochEndOffset;
 import org.apache.kafka.common.message.FetchResponseData.LeaderIdAndEpoch;
 import org.apache.kafka.common.message.FetchResponseData.PartitionData;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.jspecify.annotations.Nullable;
@@ -151,7 +152,7 @@ final class PartitionFetch {
     PartitionData entry =
         new PartitionData()
             .setPartitionIndex(partition.key().partition())
-            .setErrorCode(errorCode())
+            .setErrorCode(errorCode(version))
             .setHighWatermark(latest.highWatermark())
             .setLastStableOffset(latest.lastStableOffset())
             .setLogStartOffset(latest.logStartOffset())
@@ -176,10 +177,10 @@ final class PartitionFetch {
     return entry;
   }
 
-  private short errorCode() {
+  private short errorCode(short version) {
     return id == null
         ? TopicResolver.unknownPartitionError(partition.key().topic()).code()
-        : KafkaErrors.codeOf(latest.error());
+        : KafkaErrors.translate(latest.error(), ApiKeys.FETCH, version).code();
   }
 
   private List<FetchResponseData.AbortedTransaction> abortedTransactions() {

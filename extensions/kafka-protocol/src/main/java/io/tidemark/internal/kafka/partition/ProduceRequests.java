@@ -4,8 +4,8 @@ import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.KafkaClientIdentity;
+import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.RequestExchange;
-import io.tidemark.internal.kafka.common.ResponseCountdown;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
 import io.tidemark.internal.metadata.MetadataImage;
@@ -29,6 +29,7 @@ import org.apache.kafka.common.message.ProduceResponseData;
 import org.apache.kafka.common.message.ProduceResponseData.LeaderIdAndEpoch;
 import org.apache.kafka.common.message.ProduceResponseData.PartitionProduceResponse;
 import org.apache.kafka.common.message.ProduceResponseData.TopicProduceResponse;
+import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.requests.AbstractResponse;
@@ -50,9 +51,6 @@ public final class ProduceRequests {
 
   /** The first Produce version whose errors name the current leader (KIP-951). */
   private static final int FIRST_VERSION_WITH_CURRENT_LEADER = 10;
-
-  /** The first Produce version that supports the error TRANSACTION_ABORTABLE (KIP-890). */
-  private static final int FIRST_VERSION_WITH_ABORTABLE_ERROR = 11;
 
   /**
    * The first Produce version in which the leader adds its partition to the transaction (KIP-890).
@@ -190,7 +188,8 @@ public final class ProduceRequests {
       }
     }
 
-    ResponseCountdown countdown = new ResponseCountdown(writes.size(), onComplete);
+    var deadline =
+        new ProduceDeadline(writes.stream().map(PartitionWrite::response).toList(), onComplete);
     long allowanceBytes =
         BASE_DECOMPRESSION_BYTES
             + writes.stream().mapToLong(it -> MAX_COMPRESSION_RATIO * it.batch().remaining()).sum();
@@ -200,8 +199,8 @@ public final class ProduceRequests {
         // Batches beyond the decompression allowance get a timeout, so that the client retries them
         // in a request with fewer batches.
         Errors error = write.error() == Errors.NONE ? Errors.REQUEST_TIMED_OUT : write.error();
-        write.response().setErrorCode(error.code()).setBaseOffset(-1);
-        countdown.countDown();
+        deadline.complete(
+            write.response(), () -> write.response().setErrorCode(error.code()).setBaseOffset(-1));
         continue;
       }
       allowanceBytes -=
@@ -214,20 +213,30 @@ public final class ProduceRequests {
                   acksOf(request, write.batch()),
                   write.batch(),
                   transactionOf(request, write.batch(), client.connection())),
-              result -> {
-                fillPartitionResponse(result, request.version(), write.response());
-                if (result.error() == ErrorCode.INVALID_RECORD) {
-                  // Name the partition, because Kafka's producers show only this message.
-                  write
-                      .response()
-                      .setErrorMessage(image.nameOf(partitionId) + ": " + result.message())
-                      .setRecordErrors(
-                          RecordErrors.of(
-                              write.batch(), image.requireTopic(partitionId.topicId()).config()));
-                }
-                countdown.countDown();
-              });
+              result ->
+                  deadline.complete(
+                      write.response(),
+                      () -> {
+                        fillPartitionResponse(result, request.version(), write.response());
+                        if (result.error() == ErrorCode.INVALID_RECORD) {
+                          describeInvalidRecords(write, partitionId, result.message(), image);
+                        }
+                      }));
     }
+    // As in Kafka, the timeout limits only the wait for the other replicas.
+    if (request.acks() == -1 && request.timeout() > 0) {
+      deadline.expireAfter(Duration.ofMillis(request.timeout()), broker);
+    }
+  }
+
+  private static void describeInvalidRecords(
+      PartitionWrite write, PartitionId partition, String reason, MetadataImage image) {
+    // Name the partition, because Kafka's producers show only this message.
+    write
+        .response()
+        .setErrorMessage(image.nameOf(partition) + ": " + reason)
+        .setRecordErrors(
+            RecordErrors.of(write.batch(), image.requireTopic(partition.topicId()).config()));
   }
 
   /**
@@ -309,9 +318,7 @@ public final class ProduceRequests {
   private static void fillPartitionResponse(
       ProduceResponse result, short version, PartitionProduceResponse response) {
     response
-        .setErrorCode(
-            TransactionCoordinatorGateway.writeErrorCodeOf(
-                result.error(), version >= FIRST_VERSION_WITH_ABORTABLE_ERROR))
+        .setErrorCode(KafkaErrors.translate(result.error(), ApiKeys.PRODUCE, version).code())
         .setBaseOffset(result.baseOffset())
         .setLogAppendTimeMs(result.logAppendTimeMs())
         .setLogStartOffset(result.logStartOffset());

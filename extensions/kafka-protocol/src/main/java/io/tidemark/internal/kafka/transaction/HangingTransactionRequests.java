@@ -73,7 +73,7 @@ public final class HangingTransactionRequests {
         }
         BiConsumer<ErrorCode, List<ActiveProducer>> onResult =
             (error, producers) -> {
-              result.setErrorCode(KafkaErrors.codeOf(error));
+              result.setErrorCode(KafkaErrors.codeOf(error, request));
               producers.forEach(it -> result.activeProducers().add(toProducerState(it)));
               countdown.countDown();
             };
@@ -153,7 +153,7 @@ public final class HangingTransactionRequests {
             marker,
             partition,
             error -> {
-              producerErrors.put(partition, Errors.forCode(KafkaErrors.codeOf(error)));
+              producerErrors.put(partition, Errors.forCode(KafkaErrors.codeOf(error, request)));
               countdown.countDown();
             });
       }

@@ -25,8 +25,6 @@ import org.apache.kafka.common.requests.InitProducerIdResponse;
  * transactional ID.
  */
 public final class InitProducerIdRequests {
-  /** The first InitProducerId version that supports the error PRODUCER_FENCED (KIP-588). */
-  private static final int FIRST_VERSION_WITH_FENCED_ERROR = 4;
 
   private final BrokerApi broker;
 
@@ -50,7 +48,7 @@ public final class InitProducerIdRequests {
           if (result instanceof ProducerIdGiven id) {
             response.setProducerId(id.producerId()).setProducerEpoch((short) 0);
           } else {
-            response.setErrorCode(KafkaErrors.codeOf(result.error()));
+            response.setErrorCode(KafkaErrors.codeOf(result.error(), request));
           }
           respond.accept(new InitProducerIdResponse(response));
         });
@@ -89,10 +87,7 @@ public final class InitProducerIdRequests {
             result -> {
               var response =
                   new InitProducerIdResponseData()
-                      .setErrorCode(
-                          TransactionCoordinatorGateway.errorCodeOf(
-                              result.error(),
-                              request.version() >= FIRST_VERSION_WITH_FENCED_ERROR));
+                      .setErrorCode(KafkaErrors.codeOf(result.error(), request));
               if (result instanceof Accepted id) {
                 response.setProducerId(id.producerId()).setProducerEpoch(id.producerEpoch());
               }

@@ -72,7 +72,7 @@ public final class TransactionListingRequests {
           caller,
           new DescribeTransaction(id),
           coordinatorResponse -> {
-            result.setErrorCode(KafkaErrors.codeOf(coordinatorResponse.error()));
+            result.setErrorCode(KafkaErrors.codeOf(coordinatorResponse.error(), request));
             if (coordinatorResponse instanceof Described described) {
               result.setErrorCode(Errors.TRANSACTIONAL_ID_NOT_FOUND.code());
               described.transactions().forEach(it -> addToResponse(it, caller, result));

@@ -4,6 +4,7 @@ import io.tidemark.common.Acl.Operation;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.kafka.common.KafkaClientIdentity;
+import io.tidemark.internal.kafka.common.KafkaErrors;
 import io.tidemark.internal.kafka.common.TopicResolver;
 import io.tidemark.internal.kafka.common.TransactionCoordinatorGateway;
 import io.tidemark.internal.metadata.TopicImage;
@@ -29,7 +30,6 @@ import org.apache.kafka.common.message.AddPartitionsToTxnResponseData.AddPartiti
 import org.apache.kafka.common.message.EndTxnRequestData;
 import org.apache.kafka.common.message.EndTxnResponseData;
 import org.apache.kafka.common.protocol.Errors;
-import org.apache.kafka.common.requests.AbstractRequest;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.AddOffsetsToTxnRequest;
 import org.apache.kafka.common.requests.AddOffsetsToTxnResponse;
@@ -45,11 +45,6 @@ import org.apache.kafka.common.requests.EndTxnResponse;
  * to the transaction at the first write.
  */
 public final class TransactionRequests {
-  /** The last AddPartitionsToTxn version that clients send. Only Kafka's brokers use later ones. */
-  public static final short LAST_CLIENT_VERSION = 3;
-
-  /** The first version of all three requests that supports the error PRODUCER_FENCED (KIP-588). */
-  private static final int FIRST_VERSION_WITH_FENCED_ERROR = 2;
 
   /** The first EndTxn version that increments the producer epoch after each transaction. */
   private static final int FIRST_VERSION_WITH_EPOCH_BUMP = 5;
@@ -114,7 +109,7 @@ public final class TransactionRequests {
             data.v3AndBelowProducerEpoch(),
             /* legacy= */ true);
     addToTransaction(
-        client, producer, partitions, error -> onResult.accept(errorCodeOf(error, request)));
+        client, producer, partitions, error -> onResult.accept(KafkaErrors.codeOf(error, request)));
   }
 
   /** Adds the partition that stores a consumer group's offsets to the producer's transaction. */
@@ -127,7 +122,8 @@ public final class TransactionRequests {
         error ->
             respond.accept(
                 new AddOffsetsToTxnResponse(
-                    new AddOffsetsToTxnResponseData().setErrorCode(errorCodeOf(error, request))));
+                    new AddOffsetsToTxnResponseData()
+                        .setErrorCode(KafkaErrors.codeOf(error, request))));
     TopicImage groupsTopic = broker.image().topicsByName().get(TopicName.GROUPS);
     if (!broker.allows(client.caller(), RequiredPermission.group(Operation.READ, data.groupId()))) {
       onResult.accept(ErrorCode.GROUP_AUTHORIZATION_FAILED);
@@ -184,7 +180,7 @@ public final class TransactionRequests {
         new EndTransaction(producer.onConnection(client.connection()), data.committed()),
         result -> {
           var response =
-              new EndTxnResponseData().setErrorCode(errorCodeOf(result.error(), request));
+              new EndTxnResponseData().setErrorCode(KafkaErrors.codeOf(result.error(), request));
           if (result instanceof Accepted accepted) {
             response
                 .setProducerId(accepted.producerId())
@@ -192,10 +188,5 @@ public final class TransactionRequests {
           }
           respond.accept(new EndTxnResponse(response));
         });
-  }
-
-  private static short errorCodeOf(ErrorCode error, AbstractRequest request) {
-    return TransactionCoordinatorGateway.errorCodeOf(
-        error, request.version() >= FIRST_VERSION_WITH_FENCED_ERROR);
   }
 }

@@ -260,7 +260,8 @@ class GroupsAsInKafkaTest {
   void describing_a_group_returns_its_state_type_assignor_and_member_details(
       String protocol, GroupType type, String assignor) throws Exception {
     try (var consumer =
-        BROKERS.consumer(group, protocol, "group.instance.id", "a", "client.id", "app")) {
+        BROKERS.consumer(
+            group, protocol, "group.instance.id", "a", "client.id", "app", "client.rack", "east")) {
       join(consumer, BROKERS.topic(1));
 
       ConsumerGroupDescription described = describe();
@@ -272,6 +273,8 @@ class GroupsAsInKafkaTest {
       assertEquals(5, described.authorizedOperations().size());
       assertEquals(consumer.groupMetadata().memberId(), member.consumerId());
       assertEquals(Optional.of("a"), member.groupInstanceId());
+      assertEquals(
+          type == GroupType.CONSUMER ? Optional.of("east") : Optional.empty(), member.rackId());
       assertEquals(List.of("app", "/127.0.0.1"), List.of(member.clientId(), member.host()));
       assertEquals(consumer.assignment(), member.assignment().topicPartitions());
     }

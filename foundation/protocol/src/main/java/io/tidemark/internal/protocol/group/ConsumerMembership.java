@@ -2,6 +2,8 @@ package io.tidemark.internal.protocol.group;
 
 import io.tidemark.internal.protocol.EncodedStringSize;
 import io.tidemark.internal.protocol.MayBeNull;
+import io.tidemark.internal.protocol.codec.OptionalField;
+import io.tidemark.internal.version.SinceFeatureLevel;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
@@ -17,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param assignor the name of the assignor that it wants; empty for the default
  * @param topics the topics that it subscribes to by name
  * @param pattern a regular expression for more topics; empty for none
+ * @param rack the {@code client.rack} with which it has joined, for admin tools; empty for none
  */
 public record ConsumerMembership(
     String id,
@@ -26,13 +29,27 @@ public record ConsumerMembership(
     int rebalanceTimeoutMs,
     @MayBeNull @Nullable String assignor,
     @MayBeNull @Nullable List<String> topics,
-    @MayBeNull @Nullable String pattern) {
+    @MayBeNull @Nullable String pattern,
+    @OptionalField @SinceFeatureLevel(value = 2, ignorable = true) String rack) {
 
   public ConsumerMembership {
-    Stream.of(id, instanceId, clientId, host).forEach(Objects::requireNonNull);
+    Stream.of(id, instanceId, clientId, host, rack).forEach(Objects::requireNonNull);
     if (topics != null) {
       topics = List.copyOf(topics);
     }
+  }
+
+  /** Creates the membership of a consumer without a rack. */
+  public ConsumerMembership(
+      String id,
+      String instanceId,
+      String clientId,
+      String host,
+      int rebalanceTimeoutMs,
+      @Nullable String assignor,
+      @Nullable List<String> topics,
+      @Nullable String pattern) {
+    this(id, instanceId, clientId, host, rebalanceTimeoutMs, assignor, topics, pattern, "");
   }
 
   /**
@@ -47,7 +64,8 @@ public record ConsumerMembership(
             /* rebalanceTimeoutMs= */ -1,
             /* assignor= */ "",
             /* topics= */ List.of(),
-            /* pattern= */ "")
+            /* pattern= */ "",
+            rack)
         .updatedWith(this);
   }
 
@@ -61,14 +79,15 @@ public record ConsumerMembership(
         heartbeat.rebalanceTimeoutMs < 0 ? rebalanceTimeoutMs : heartbeat.rebalanceTimeoutMs,
         heartbeat.assignor == null ? requireAssignor() : heartbeat.assignor,
         heartbeat.topics == null ? requireTopics() : heartbeat.topics,
-        heartbeat.pattern == null ? requirePattern() : heartbeat.pattern);
+        heartbeat.pattern == null ? requirePattern() : heartbeat.pattern,
+        rack);
   }
 
   /** Returns an upper estimate of this member's encoded size in a log record. */
   public int estimatedBytes() {
     return 16
         + EncodedStringSize.of(
-            List.of(id, instanceId, clientId, host, requireAssignor(), requirePattern()))
+            List.of(id, instanceId, clientId, host, requireAssignor(), requirePattern(), rack))
         + EncodedStringSize.of(requireTopics());
   }
 
