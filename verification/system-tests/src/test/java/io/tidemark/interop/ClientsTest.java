@@ -112,7 +112,7 @@ class ClientsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"2.1.1", "2.8.2", "3.9.1", "4.4.0"})
+  @ValueSource(strings = {"2.1.1", "2.8.2", "3.9.2", "4.4.0"})
   void a_java_client_writes_reads_and_commits(String version) throws Exception {
     // The newest one comes with the tools.
     String classPath = "target/clients/%s/*:%s".formatted(version, KafkaTools.classPath());
@@ -146,7 +146,7 @@ class ClientsTest {
     String where = brokers.bootstrap() + " cleaned";
     Map<String, Program> clients = new TreeMap<>();
     try {
-      for (String version : List.of("2.1.1", "2.8.2", "3.9.1", "4.4.0")) {
+      for (String version : List.of("2.1.1", "2.8.2", "3.9.2", "4.4.0")) {
         String classPath = "target/clients/%s/*:%s".formatted(version, KafkaTools.classPath());
         List<String> command = Program.words("kafka/programs/Follow.java %s", where);
         clients.put(version, Program.java(Program.SMALL, classPath, command));

@@ -159,10 +159,10 @@ class ConnectAndStreamsTest {
         heartbeat.interval.ms=500
         """
             .formatted(brokers.bootstrap(), CONNECT, restPort);
-    // The connectors for files need one class that newer clients have moved.
+
     return Program.java(
         Program.SMALL,
-        KafkaTools.classPath() + ":target/clients/3.9.1/*",
+        KafkaTools.classPath(),
         Program.words(
             "org.apache.kafka.connect.cli.ConnectDistributed %s", Program.file(settings)));
   }
