@@ -26,6 +26,7 @@ import org.apache.kafka.common.requests.AbstractResponse;
 final class AdminRequestTimeout {
   private final AtomicBoolean isPending = new AtomicBoolean(true);
   private final Consumer<AbstractResponse> respond;
+  private volatile boolean hasExpired;
   private volatile Runnable cancelTimer = () -> {};
 
   private AdminRequestTimeout(Consumer<AbstractResponse> respond) {
@@ -39,17 +40,18 @@ final class AdminRequestTimeout {
     int timeoutMs = timeoutMsOf(request);
     if (timeoutMs > 0) {
       timeout.cancelTimer =
-          broker.schedule(
-              Duration.ofMillis(timeoutMs), () -> timeout.respond(timedOut(request, timeoutMs)));
+          broker.schedule(Duration.ofMillis(timeoutMs), () -> timeout.expire(request, timeoutMs));
     }
     return timeout;
   }
 
-  private static AbstractResponse timedOut(AbstractRequest request, int timeoutMs) {
-    return request.getErrorResponse(
-        new TimeoutException(
-            "there is no result after the request's timeout of %s ms; it may still take effect"
-                .formatted(timeoutMs)));
+  private void expire(AbstractRequest request, int timeoutMs) {
+    hasExpired = true;
+    respond(
+        request.getErrorResponse(
+            new TimeoutException(
+                "there is no result after the request's timeout of %s ms; it may still take effect"
+                    .formatted(timeoutMs))));
   }
 
   private static int timeoutMsOf(AbstractRequest request) {
@@ -67,11 +69,11 @@ final class AdminRequestTimeout {
   }
 
   /**
-   * Returns whether the client still waits. After a timeout, the client may repeat its change
-   * elsewhere, so no further step of this request may begin.
+   * Returns whether the request has timed out. The client may then repeat its change elsewhere, so
+   * no further step of this request may begin.
    */
-  boolean isPending() {
-    return isPending.get();
+  boolean hasExpired() {
+    return hasExpired;
   }
 
   /** Passes on the handler's response, unless the request has timed out. */

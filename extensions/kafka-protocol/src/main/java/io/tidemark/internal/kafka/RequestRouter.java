@@ -215,7 +215,7 @@ final class RequestRouter {
             Caller.Kind.CLIENT,
             context.principal().getName(),
             context.clientAddress.getHostAddress(),
-            () -> exchange.isConnectionOpen() && timeout.isPending());
+            () -> exchange.isConnectionOpen() && !timeout.hasExpired());
     if (request instanceof ProduceRequest produce && produce.acks() == 0) {
       // The port retries this write if the leader is overloaded, and later writes must not overtake
       // the retry.

@@ -36,7 +36,7 @@ class AdminRequestTimeoutTest {
     timers.runAll();
     timeout.respond(RESULT);
 
-    assertThat(timeout.isPending()).isFalse();
+    assertThat(timeout.hasExpired()).isTrue();
     assertThat(responses)
         .extracting(AbstractResponse::errorCounts)
         .containsExactly(Map.of(Errors.REQUEST_TIMED_OUT, 1));
@@ -52,7 +52,7 @@ class AdminRequestTimeoutTest {
 
   @Test
   void a_timeout_of_zero_sets_no_limit() {
-    assertThat(start(0).isPending()).isTrue();
+    assertThat(start(0).hasExpired()).isFalse();
     assertThat(timers.delays()).isEmpty();
   }
 }

@@ -99,7 +99,7 @@ class ReplicaRequestThrottleTest implements QuotaQueue.Loop {
   }
 
   private void keepFetching(int index) {
-    var unused =
+    var _ =
         fetch(index)
             .thenAccept(
                 response -> {
