@@ -22,7 +22,9 @@ import java.io.IOException;
 import java.io.Writer;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -55,10 +57,12 @@ class RestoreAndOutageTest {
   }
 
   @Test
-  void java_clients_and_kcat_survive_a_restore_and_an_outage_of_the_quorum(@TempDir Path store)
+  void java_clients_and_kcat_survive_a_restore_and_an_outage_of_the_quorum(@TempDir Path dir)
       throws Exception {
     KafkaTools.classPath();
-    backUpOneRecord(store);
+    Path backups = dir.resolve("backups");
+    Path store = dir.resolve("store");
+    backUpOneRecord(backups);
     try (ForkedCluster brokers = new ForkedCluster(Program.SMALL).withKafkaPorts()) {
       NodeProcesses nodes = brokers.nodes();
       // Akka must not down the node that remains during the outage.
@@ -69,14 +73,13 @@ class RestoreAndOutageTest {
           """
               .formatted(ConfigUtil.quoteString(store.toString())));
 
-      // The restore does not begin before all voters have joined.
-      nodes.start(1);
-      nodes.start(2);
-      awaitRefusedProducerId(brokers);
+      // The cluster stays closed for its restore until the backups appear in the store.
+      nodes.startAll();
+      Polling.untilContains(() -> logsOf(nodes), "The restore cannot continue");
       startClients(brokers);
       beginWriting(brokers, "restore");
       awaitRefusedProducerId(brokers);
-      nodes.start(3);
+      Files.move(backups, store, StandardCopyOption.ATOMIC_MOVE);
       finishRestore(nodes);
       awaitAllRecords();
 
@@ -103,6 +106,14 @@ class RestoreAndOutageTest {
           .toCompletableFuture()
           .get(Polling.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
+  }
+
+  private static String logsOf(NodeProcesses nodes) throws IOException {
+    StringBuilder logs = new StringBuilder();
+    for (int id : ForkedCluster.IDS) {
+      logs.append(Files.readString(nodes.logFileOf(id)));
+    }
+    return logs.toString();
   }
 
   private void startClients(ForkedCluster brokers) throws Exception {
@@ -147,8 +158,6 @@ class RestoreAndOutageTest {
 
   /** Waits until node 1 refuses a producer ID, as it has then done for the earlier requests. */
   private static void awaitRefusedProducerId(ForkedCluster brokers) {
-    Polling.until(
-        "the port", () -> NodeProcesses.acceptsConnections(brokers.port(1)), isOpen -> isOpen);
     ErrorCode error =
         Polling.until(
             "a refusal", () -> requestProducerId(brokers.port(1)), it -> it != ErrorCode.NONE);
