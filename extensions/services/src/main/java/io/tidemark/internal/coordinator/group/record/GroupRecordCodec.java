@@ -110,7 +110,8 @@ public final class GroupRecordCodec {
     "rebalanceTimeoutMs",
     "assignor",
     "topics",
-    "pattern"
+    "pattern",
+    "rack"
   })
   private interface ConsumerByPosition {}
 
