@@ -6,6 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import akka.actor.typed.ActorSystem;
 import akka.actor.typed.javadsl.Behaviors;
@@ -16,18 +17,21 @@ import akka.serialization.jackson.AkkaSerializationDeserializer;
 import akka.serialization.jackson.AkkaSerializationSerializer;
 import com.fasterxml.jackson.databind.annotation.JsonDeserialize;
 import com.fasterxml.jackson.databind.annotation.JsonSerialize;
+import com.github.luben.zstd.Zstd;
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.machines.internal.MachineTypeLogic;
 import io.tidemark.machines.internal.codec.AkkaSerializerBindings;
 import io.tidemark.machines.internal.core.model.Payload;
 import io.tidemark.serialization.Deserializer;
 import io.tidemark.serialization.internal.ActorSystemCodec;
+import io.tidemark.serialization.internal.SerializerInputCheck;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
@@ -132,6 +136,63 @@ class HostileValuesTest {
   }
 
   @Test
+  void a_zstandard_value_that_would_take_more_memory_than_the_limit_is_rejected() {
+    String streamHeader = "28b52ffd" + "0038";
+    // Each of these blocks repeats a zero 131,072 times, so that 64 KiB expand to 2 GiB.
+    String zeros = "02001000".repeat(16_383) + "03001000";
+    String oneZero = "0b000000";
+    Map<String, String> reasons =
+        Map.of(
+            streamHeader + zeros,
+            "would decompress to more than",
+            // A harmless frame comes first.
+            streamHeader + oneZero + streamHeader + zeros,
+            "follow the first frame",
+            "28b52ffd" + "2000" + "010000" + streamHeader + zeros,
+            "follow the first frame",
+            // The header declares 2 GB.
+            "28b52ffd" + "8038" + "00943577" + oneZero,
+            "declares 2000000000 bytes",
+            // The same with the dictionary 7, and then with the largest unsigned size.
+            "28b52ffd" + "8138" + "07" + "00943577" + oneZero,
+            "would decompress to more than",
+            "28b52ffd" + "c138" + "07" + "ff".repeat(8) + oneZero,
+            "would decompress to more than",
+            // The dictionary 0 is none.
+            "28b52ffd" + "0138" + "00" + zeros,
+            "one valid Zstandard frame");
+
+    for (Query<Object, Long> value : valuesOf("")) {
+      reasons.forEach(
+          (hex, reason) -> assertForgeryIsRejected(value, HexFormat.of().parseHex(hex), reason));
+    }
+  }
+
+  @Test
+  void an_applications_serializer_gets_zstandard_up_to_the_limit_and_with_its_own_dictionary() {
+    var check = new SerializerInputCheck(SerializationExtension.get(SYSTEM));
+    Serializer own = serializerOf(Wrapped.class);
+
+    check.check(own, "", Zstd.compress(new byte[1 << 20]));
+    check.check(own, "", HexFormat.of().parseHex("28b52ffd" + "2107" + "01" + "0b000000"));
+    assertFails(
+        () -> check.check(own, "", Zstd.compress(new byte[(1 << 20) + 1])), "would decompress");
+  }
+
+  @Test
+  void a_zstandard_value_is_read_and_checked_where_the_jackson_serializer_knows_the_format()
+      throws Exception {
+    assumeTrue(
+        SYSTEM.settings().config().hasPath("akka.serialization.jackson.compression.zstd-level"));
+    byte[] nested = ("{\"other\":" + "[".repeat(100) + "]".repeat(100) + "}").getBytes(UTF_8);
+    byte[] valid = "{\"text\":\"abc\"}".getBytes(UTF_8);
+
+    assertEquals(
+        new Json("abc"), readRecord(Json.class, Json.class.getName(), Zstd.compress(valid)));
+    assertForgeryIsRejected(new Json(""), Zstd.compress(nested), "100 levels");
+  }
+
+  @Test
   void a_deeply_nested_value_is_rejected_even_if_it_is_compressed() throws IOException {
     byte[] nested = ("{\"other\":" + "[".repeat(100) + "]".repeat(100) + "}").getBytes(UTF_8);
 
@@ -227,14 +288,14 @@ class HostileValuesTest {
     assertUnreadable(() -> machine.decodeCall(query), reason);
   }
 
-  private static void readRecord(Class<?> type, String manifest, byte[] bytes) throws Exception {
+  private static Object readRecord(Class<?> type, String manifest, byte[] bytes) throws Exception {
     ByteBuffer record =
         ByteBuffer.allocate(8 + manifest.length() + bytes.length)
             .putInt(serializerOf(type).identifier())
             .putInt(manifest.length())
             .put(manifest.getBytes(UTF_8))
             .put(bytes);
-    Deserializer.ofSystem(SYSTEM, type).deserialize("orders", record.flip());
+    return Deserializer.ofSystem(SYSTEM, type).deserialize("orders", record.flip());
   }
 
   private static void assertFails(Executable action, String reason) {
