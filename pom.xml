@@ -91,7 +91,7 @@
     <!-- For Logback. The modules use only what version 1.7 has, too. -->
     <slf4j.version>2.0.20</slf4j.version>
     <jspecify.version>1.0.1</jspecify.version>
-    <pcollections.version>5.0.0</pcollections.version>
+    <pcollections.version>6.0.0</pcollections.version>
     <jackson.version>2.23.1</jackson.version>
     <!-- Only for the tests of applications that use Jackson 3. -->
     <jackson3.version>3.3.1</jackson3.version>
@@ -104,8 +104,8 @@
     <!-- What the module kafka-protocol speaks with; its classes are moved, so that any other version may stand beside it. -->
     <kafka.version>4.4.0</kafka.version>
     <scalatest.version>3.2.20</scalatest.version>
-    <!-- jqwik and scalatest-junit-runner are built for JUnit 5, and the test kit must work with it. -->
-    <junit.version>5.14.5</junit.version>
+    <junit.version>6.1.3</junit.version>
+    <!-- Later versions add unrelated messages to the output of the tests. -->
     <jqwik.version>1.9.3</jqwik.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
@@ -489,7 +489,7 @@
       </dependency>
       <dependency>
         <groupId>com.tngtech.archunit</groupId>
-        <artifactId>archunit-junit5</artifactId>
+        <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
       </dependency>
       <dependency>

@@ -6,6 +6,8 @@ updates:
       - /verification/benchmarks/*
       - /examples/*
       - /verification/system-tests/applications/*
+      - /verification/system-tests/hosts/play
+      - /verification/system-tests/hosts/spring-boot
       - /distribution/tools/kafka
     schedule:
       interval: weekly
@@ -20,9 +22,6 @@ updates:
       - dependency-name: com.lightbend.akka:*
       - dependency-name: com.lightbend.akka.*:*
       - dependency-name: io.tidemark:*
-      # scalatest-junit-runner and jqwik are built for JUnit 5, and the test kit must work with it.
-      - dependency-name: org.junit*:*
-        update-types: [version-update:semver-major]
       # Later versions do not run on the old versions of Maven that the build must report.
       - dependency-name: org.apache.maven.plugins:maven-enforcer-plugin
         versions: [">= 3.8"]

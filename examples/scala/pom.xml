@@ -60,7 +60,7 @@
     <dependency>
       <groupId>org.junit.jupiter</groupId>
       <artifactId>junit-jupiter-api</artifactId>
-      <version>5.14.5</version>
+      <version>6.1.3</version>
       <scope>test</scope>
     </dependency>
   </dependencies>
@@ -70,6 +70,7 @@
       <plugin>
         <groupId>net.alchim31.maven</groupId>
         <artifactId>scala-maven-plugin</artifactId>
+        <!-- Version 4.10.3 needs Zinc 1.13.1, which our CI cannot resolve. -->
         <version>4.10.2</version>
         <configuration>
           <recompileMode>all</recompileMode>

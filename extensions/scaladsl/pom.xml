@@ -58,6 +58,7 @@
       <plugin>
         <groupId>net.alchim31.maven</groupId>
         <artifactId>scala-maven-plugin</artifactId>
+        <!-- Version 4.10.3 needs Zinc 1.13.1, which our CI cannot resolve. -->
         <version>4.10.2</version>
         <configuration>
           <!-- The incremental compiler would first compile a bridge of its own. -->

@@ -103,7 +103,7 @@
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
+      <artifactId>archunit</artifactId>
       <scope>test</scope>
     </dependency>
     <!-- For DashboardBrowserTest. Selenium Manager is excluded because it downloads browsers and sends
@@ -145,7 +145,7 @@
     <dependency>
       <groupId>org.codehaus.mojo</groupId>
       <artifactId>animal-sniffer</artifactId>
-      <version>1.29.1</version>
+      <version>1.30.1</version>
       <scope>test</scope>
     </dependency>
     <!-- ApiTest loads the tracing API, whose dependency is optional. -->

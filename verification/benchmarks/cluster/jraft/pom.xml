@@ -26,10 +26,16 @@
       <artifactId>jackson-databind</artifactId>
       <version>2.23.1</version>
     </dependency>
+    <!-- The API must have the version of the logger, and an older one would come along otherwise. -->
+    <dependency>
+      <groupId>org.slf4j</groupId>
+      <artifactId>slf4j-api</artifactId>
+      <version>2.0.20</version>
+    </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
-      <version>1.7.21</version>
+      <version>2.0.20</version>
       <scope>runtime</scope>
     </dependency>
   </dependencies>

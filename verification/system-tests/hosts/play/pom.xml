@@ -23,17 +23,17 @@
     <dependency>
       <groupId>com.typesafe.play</groupId>
       <artifactId>play_2.13</artifactId>
-      <version>2.9.11</version>
+      <version>2.9.12</version>
     </dependency>
     <dependency>
       <groupId>com.typesafe.play</groupId>
       <artifactId>play-akka-http-server_2.13</artifactId>
-      <version>2.9.11</version>
+      <version>2.9.12</version>
     </dependency>
     <dependency>
       <groupId>com.typesafe.play</groupId>
       <artifactId>play-guice_2.13</artifactId>
-      <version>2.9.11</version>
+      <version>2.9.12</version>
     </dependency>
     <dependency>
       <groupId>io.tidemark</groupId>
