@@ -76,6 +76,7 @@
     <akka.oldest.version>2.6.21</akka.oldest.version>
     <akka.projection.oldest.version>1.2.5</akka.projection.oldest.version>
     <jackson.oldest.version>2.13.5</jackson.oldest.version>
+    <akka.testkit.version>${akka.version}</akka.testkit.version>
     <!-- Test kits that were not published at 2.8.5. The tests that use them disable akka.fail-mixed-versions. -->
     <akka.tck.version>2.6.21</akka.tck.version>
     <akka.multi-node.version>2.8.3</akka.multi-node.version>
@@ -83,9 +84,7 @@
     <opentelemetry.version>1.69.1</opentelemetry.version>
     <akka.projection.version>1.4.0</akka.projection.version>
     <akka.management.version>1.4.0</akka.management.version>
-    <!-- akka -->
     <akka.http.version>10.5.3</akka.http.version>
-    <!-- /akka -->
     <h2.version>2.6.260</h2.version>
     <logback.version>1.6.10</logback.version>
     <!-- For Logback. The modules use only what version 1.7 has, too. -->
@@ -243,7 +242,6 @@
         <artifactId>akka-management_${scala.binary}</artifactId>
         <version>${akka.management.version}</version>
       </dependency>
-      <!-- akka -->
       <dependency>
         <groupId>com.typesafe.akka</groupId>
         <artifactId>akka-http_${scala.binary}</artifactId>
@@ -259,7 +257,6 @@
         <artifactId>akka-http-spray-json_${scala.binary}</artifactId>
         <version>${akka.http.version}</version>
       </dependency>
-      <!-- /akka -->
       <dependency>
         <groupId>org.scala-lang</groupId>
         <artifactId>scala-library</artifactId>
@@ -279,7 +276,7 @@
       <dependency>
         <groupId>com.typesafe.akka</groupId>
         <artifactId>akka-actor-testkit-typed_${scala.binary}</artifactId>
-        <version>${akka.version}</version>
+        <version>${akka.testkit.version}</version>
       </dependency>
       <dependency>
         <groupId>com.typesafe.akka</groupId>
@@ -375,7 +372,7 @@
       <dependency>
         <groupId>com.typesafe.akka</groupId>
         <artifactId>akka-testkit_${scala.binary}</artifactId>
-        <version>${akka.version}</version>
+        <version>${akka.testkit.version}</version>
       </dependency>
       <dependency>
         <groupId>com.typesafe.akka</groupId>

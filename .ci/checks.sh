@@ -152,10 +152,14 @@ build_release() {
 }
 
 check_pekko() {
-  local code=0
+  local edition code failed=0
   need_test_programs
-  distribution/pekko/check || code=$?
-  verify_reports "$code" target/pekko none "${modules[@]}"
+  for edition in pekko2 pekko; do
+    code=0
+    distribution/pekko/check "$edition" || code=$?
+    verify_reports "$code" "target/$edition" none "${modules[@]}" || failed=$?
+  done
+  return "$failed"
 }
 
 check_charts() {

@@ -9,6 +9,7 @@ updates:
       - /verification/system-tests/hosts/play
       - /verification/system-tests/hosts/spring-boot
       - /distribution/tools/kafka
+      - /distribution/pekko/versions/pekko2
     schedule:
       interval: weekly
     groups:
@@ -28,6 +29,15 @@ updates:
       # Later versions add unrelated messages to the output of the tests.
       - dependency-name: net.jqwik:*
         versions: [">= 1.10"]
+
+  # The edition for Pekko 1 stays on that major version.
+  - package-ecosystem: maven
+    directory: /distribution/pekko/versions/pekko
+    schedule:
+      interval: weekly
+    ignore:
+      - dependency-name: org.apache.pekko:*
+        update-types: [version-update:semver-major]
 
   - package-ecosystem: github-actions
     directory: /

@@ -1,5 +1,4 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
-import static java.util.Map.entry;
 
 import java.io.IOException;
 import java.nio.file.FileVisitResult;
@@ -21,8 +20,11 @@ import java.util.regex.Pattern;
  * one code base has to be maintained. It renames packages, settings and dependencies with regular
  * expressions, and then copies in the files from {@code replace} and {@code add}.
  *
- * <p>Run it with {@code java distribution/pekko/PekkoEdition.java [SOURCES [TARGET]]}. By default, it
- * reads the current directory and writes to {@code target/pekko}. Translation preserves line
+ * <p>Pekko 2 is not binary compatible with Pekko 1, so there are two editions, {@code pekko} and
+ * {@code pekko2}. Each has a Maven group of its own, and a POM in {@code versions}.
+ *
+ * <p>Run it with {@code java distribution/pekko/PekkoEdition.java EDITION [SOURCES [TARGET]]}. By
+ * default, it reads the current directory and writes to {@code target/EDITION}. It preserves line
  * numbers, so stack traces also match the original sources. If a text cannot be translated, the
  * program says what to change, and writes nothing.
  */
@@ -49,61 +51,68 @@ public final class PekkoEdition {
   private static final Pattern OMITTED =
       Pattern.compile("<!-- akka -->.*?<!-- /akka -->", Pattern.DOTALL);
 
-  /** One build runs on all versions 1.x. Pekko 2 needs a build of its own. */
-  private static final String VERSION = System.getProperty("pekko.version", "1.7.0");
+  /** The code that needs what Akka and Pekko 2 have, but Pekko 1 lacks. */
+  private static final Pattern OMITTED_ON_PEKKO_1 =
+      Pattern.compile("<!-- not pekko 1 -->.*?<!-- /not pekko 1 -->", Pattern.DOTALL);
 
-  private static final String PROJECTION_VERSION = "1.0.0";
+  /** Pekko 2's remoting does not start without this option, which its library Agrona needs. */
+  private static final String OPENS = "--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED";
 
-  /** The properties of the main pom.xml that have other values. */
-  private static final Map<String, String> PROPERTIES =
-      new TreeMap<>(
-          Map.ofEntries(
-              entry("akka.version", VERSION),
-              entry("akka.oldest.version", VERSION.startsWith("1.") ? "1.0.3" : VERSION),
-              entry("jackson.oldest.version", "2.14.3"),
-              entry("akka.scala.version", "2.13.18"),
-              entry("akka.tck.version", VERSION),
-              entry("akka.multi-node.version", "1.4.0"),
-              entry("akka.projection.version", PROJECTION_VERSION),
-              entry("akka.projection.oldest.version", PROJECTION_VERSION),
-              entry("akka.management.version", "1.1.1"),
-              // The translated imports are not in alphabetical order.
-              entry("spotless.check.skip", "true")));
-
-  private record Rule(Pattern akka, String pekko) {
+  private record Rule(Pattern files, Pattern akka, String pekko) {
     Rule(String akka, String pekko) {
-      this(Pattern.compile(akka, Pattern.MULTILINE), pekko);
+      this(".*", akka, pekko);
+    }
+
+    Rule(String files, String akka, String pekko) {
+      this(Pattern.compile(files), Pattern.compile(akka, Pattern.MULTILINE), pekko);
     }
   }
 
-  /** Applied in this order. */
+  /** Returns the rules that put in the edition's versions and its Maven group. */
+  private List<Rule> rulesOfDependencies() {
+    return List.of(
+        versionRule("projection-\\w+", "pekko.projection.version"),
+        versionRule("bom|serialization-jackson", "pekko.version"),
+        versionRule("management", "pekko.management.version"),
+        versionRule("http[\\w-]*", "pekko.http.version"),
+        new Rule("(val AkkaVersion = \")[\\d.]+", "$1" + properties.get("pekko.version")),
+        new Rule(
+            "<groupId>io\\.tidemark</groupId>", "<groupId>io.tidemark." + edition + "</groupId>"),
+        // The dependencies of sbt and Gradle.
+        new Rule("\"io\\.tidemark(?=\" %|:tidemark-)", "\"io.tidemark." + edition));
+  }
+
+  /** Returns the rule that replaces the import of Pekko's BOM by the modules that it manages. */
+  private static Rule listingRule(String modules) {
+    return new Rule(
+        "distribution/bom/pom\\.xml",
+        "^( +<dependency>\\s*<groupId>.*\\s*<artifactId>akka-)bom(_.*\\s*<version>.*\\n)(?:.*\\n){2}(.*\\n)",
+        modules.strip().replaceAll("(\\S+)\\s*", "\\$1$1\\$2\\$3"));
+  }
+
+  private Rule versionRule(String artifacts, String property) {
+    return new Rule(
+        "(akka-(?:" + artifacts + ")_2\\.13(?::|</artifactId>\\s*<version>))[\\d.]+",
+        "$1" + properties.get(property));
+  }
+
+  /** Applied in this order, after the rules of the dependencies. */
   private static final List<Rule> RULES =
       List.of(
           new Rule(
-              "(akka-projection-\\w+_2\\.13</artifactId>\\s*<version>)[\\d.]+",
-              "$1" + PROJECTION_VERSION),
-          new Rule(
-              "(akka-(?:bom|serialization-jackson)_2\\.13</artifactId>\\s*<version>)[\\d.]+",
-              "$1" + VERSION),
-          new Rule(
-              "(akka-management_2\\.13(:|</artifactId>\\s*<version>))[\\d.]+",
-              "$1" + PROPERTIES.get("akka.management.version")),
-          new Rule(
               "akka-stream-kafka_2\\.13:\\S+ (org.apache.kafka:kafka-clients):[\\d.]+",
               "pekko-connectors-kafka_2.13:1.1.0 $1:3.8.0"),
+          // The translated imports are not in alphabetical order.
+          new Rule("pom\\.xml", "(<spotless\\.check\\.skip>)[^<]*", "$1true"),
           // Pekko needs version 2 of SLF4J.
           new Rule("SLF4J 1\\.7", "SLF4J 2"),
           new Rule(
               "https://doc\\.akka\\.io/docs/akka-(projection|management)/([\\d.]+|current)/",
               "https://pekko.apache.org/docs/pekko-$1/current/"),
           new Rule("com\\.(typesafe|lightbend)\\.akka(\\.management)?", "org.apache.pekko"),
-          new Rule("<groupId>io\\.tidemark</groupId>", "<groupId>io.tidemark.pekko</groupId>"),
-          // The dependencies of sbt and Gradle.
-          new Rule("\"io\\.tidemark(?=\" %|:tidemark-)", "\"io.tidemark.pekko"),
-          new Rule("(val AkkaVersion = \")[\\d.]+", "$1" + VERSION),
           // Matches qualified class names. Other dotted names are settings, whose prefix is just
           // "pekko".
-          new Rule("\\bakka(?=(\\.[a-z]\\w*)*\\.[A-Z])", "org.apache.pekko"),
+          new Rule("\\bakka(?=(\\.[a-z]\\w*)*(\\n +)?\\.[A-Z])", "org.apache.pekko"),
           new Rule("^import (static )?akka\\.", "import $1org.apache.pekko."),
           new Rule("(getLogger\\(\"|<logger name=\")akka\\b", "$1org.apache.pekko"),
           new Rule("\"akka\\.\"", "\"org.apache.pekko.\""),
@@ -123,7 +132,45 @@ public final class PekkoEdition {
                   + " java.util.function.Supplier<Future<$2>> body = () -> {$4"
                   + "$1}; return scala.jdk.javaapi.FutureConverters.asJava(body.get()); }"),
           // Akka lacks the replacements of the methods that it deprecates.
-          new Rule("-Xlint:all,", "$0-deprecation,"));
+          new Rule("-Xlint:all,", "$0-deprecation,"),
+          new Rule(
+              "ReceiveTimeout\\.getInstance\\(\\)",
+              "new ReceiveTimeout(scala.concurrent.duration.Duration.Zero())"),
+          new Rule("^import .*\\.ScalaActorRef;| implements ScalaActorRef", ""),
+          // Projections have no release for Pekko 2.
+          new Rule(
+              "extensions/projection/pom\\.xml",
+              "<properties>",
+              "$0<maven.deploy.skip>true</maven.deploy.skip>"),
+          new Rule(
+              "distribution/bom/pom\\.xml",
+              "<dependency>\\s*<groupId>.*\\s*<artifactId>\\w+-projection.*\\s*<version>.*\\s*</dependency>",
+              ""),
+          // The other rules give the option to each JVM that starts an actor system.
+          new Rule("<argLine>", "$0" + OPENS + " "),
+          new Rule(
+              "examples/.*/pom\\.xml",
+              "(?s)<properties>(?!.*<argLine>)",
+              "$0<argLine>" + OPENS + "</argLine>"),
+          new Rule("<jvmFlags>", "$0<jvmFlag>" + OPENS + "</jvmFlag>"),
+          new Rule(
+              "(.*/)?tidemark|verification/benchmarks/run",
+              "^ *(local )?options=\\(",
+              "$0" + OPENS + " "),
+          new Rule(".*\\.md|.*/Dockerfile", "(^|&& )java (?=-)", "$0" + OPENS + " "),
+          new Rule("examples/.*/run", "^exec \"\\$java\" ", "$0" + OPENS + " "),
+          new Rule(
+              ".*\\.java|.*/Dockerfile",
+              "(?<!\\()\"(-Dsun\\.misc\\.unsafe\\.memory\\.|--sun-misc-unsafe-memory-)access=allow\"",
+              "$0, \"" + OPENS + "\""),
+          new Rule(
+              ".*\\.java",
+              "new ProcessBuilder\\((JAVA(?=,)|\\s+Path\\.of\\(.*\"java\"\\)\\.toString\\(\\))|List\\.of\\(JAVA(?=\\))",
+              "$0, \"" + OPENS + "\""),
+          new Rule(
+              ".*\\.java",
+              "command\\.add\\((Path\\.of\\(.*\"bin\", \"java\"\\).*|\"--enable-native-access=.*);",
+              "$0 command.add(\"" + OPENS + "\");"));
 
   private record Trap(Pattern files, Pattern text, String advice) {
     Trap(String files, String text, String advice) {
@@ -140,8 +187,8 @@ public final class PekkoEdition {
           new Trap(
               "pom\\.xml",
               "akka-[\\w-]+_\\$\\{scala\\.binary}</artifactId>\\s*<version>\\d[^<]*",
-              "Put this version into a property akka.….version, and add Pekko's version to PROPERTIES"
-                  + " in distribution/pekko."),
+              "Put this version into a property akka.….version, and add Pekko's version to the POMs"
+                  + " in distribution/pekko/versions."),
           new Trap(
               ".*/src/main/.*\\.java",
               "\"akka://",
@@ -160,18 +207,50 @@ public final class PekkoEdition {
                   + ", or write"
                   + " <!-- akka --> before and <!-- /akka --> after a text that is only about Akka."));
 
+  private final String edition;
   private final Path sources;
+
+  /** The edition's POM in {@code versions}. */
+  private final String versions;
+
+  /** The properties of the main POM that have other values in this edition. */
+  private final Map<String, String> properties = new TreeMap<>();
+
+  private final List<Rule> rules = new ArrayList<>();
   private final Map<String, byte[]> files = new TreeMap<>();
   private final List<String> problems = new ArrayList<>();
 
-  private PekkoEdition(Path sources) {
+  private PekkoEdition(String edition, Path sources) throws IOException {
+    this.edition = edition;
     this.sources = sources;
+    versions = Files.readString(sources.resolve(HOME + "/versions/" + edition + "/pom.xml"));
+    Pattern.compile("<([\\w.-]+\\.version)>([^<]+)")
+        .matcher(versions)
+        .results()
+        .forEach(property -> properties.put(property.group(1), property.group(2)));
+    rules.addAll(rulesOfDependencies());
+    Pattern.compile("<bom\\.modules>([^<]+)")
+        .matcher(versions)
+        .results()
+        .forEach(modules -> rules.add(listingRule(modules.group(1))));
+    rules.addAll(RULES);
+    if (isForPekko2()) {
+      rules.addAll(RULES_OF_PEKKO_2);
+    }
+  }
+
+  private boolean isForPekko2() {
+    return edition.equals("pekko2");
   }
 
   public static void main(String[] args) throws IOException {
-    Path sources = Path.of(args.length > 0 ? args[0] : "").toAbsolutePath().normalize();
-    Path target = args.length > 1 ? Path.of(args[1]) : sources.resolve("target/pekko");
-    PekkoEdition edition = new PekkoEdition(sources);
+    if (args.length == 0 || args.length > 3 || !args[0].matches("pekko2?")) {
+      System.err.println("usage: java PekkoEdition.java (pekko2 | pekko) [SOURCES [TARGET]]");
+      System.exit(2);
+    }
+    Path sources = Path.of(args.length > 1 ? args[1] : "").toAbsolutePath().normalize();
+    Path target = args.length > 2 ? Path.of(args[2]) : sources.resolve("target/" + args[0]);
+    PekkoEdition edition = new PekkoEdition(args[0], sources);
     edition.read(sources, edition::translate);
     edition.read(sources.resolve(HOME + "/replace"), edition::replace);
     edition.read(sources.resolve(HOME + "/add"), edition.files::put);
@@ -228,27 +307,27 @@ public final class PekkoEdition {
       files.put(path, content);
       return;
     }
-    String text =
-        OMITTED
-            .matcher(new String(content, UTF_8))
-            .replaceAll(block -> "\n".repeat((int) block.group().lines().count() - 1));
-    check(path, text);
-    if (path.equals("pom.xml")) {
-      text = withProperties(text);
+    String text = omit(OMITTED, new String(content, UTF_8));
+    if (!isForPekko2()) {
+      text = omit(OMITTED_ON_PEKKO_1, text);
     }
-    text = apply(RULES, text);
-    if (!VERSION.startsWith("1.")) {
-      text = apply(RULES_OF_PEKKO_2, text);
+    check(path, text);
+    for (Rule rule : rules) {
+      if (rule.files().matcher(path).matches()) {
+        text = rule.akka().matcher(text).replaceAll(rule.pekko());
+      }
+    }
+    if (path.equals("pom.xml")) {
+      String profile = versions.replaceFirst("(?s).*<profiles>(.*)</profiles>.*|.*", "$1");
+      text = withProperties(text).replace("</profiles>", profile + "</profiles>");
     }
     files.put(path.replace("Akka", "Pekko").replace("akka", "pekko"), text.getBytes(UTF_8));
   }
 
-  private static String apply(List<Rule> rules, String source) {
-    String text = source;
-    for (Rule rule : rules) {
-      text = rule.akka().matcher(text).replaceAll(rule.pekko());
-    }
-    return text;
+  private static String omit(Pattern blocks, String text) {
+    return blocks
+        .matcher(text)
+        .replaceAll(block -> "\n".repeat((int) block.group().lines().count() - 1));
   }
 
   private static boolean isBinary(byte[] content) {
@@ -277,21 +356,21 @@ public final class PekkoEdition {
   }
 
   private String withProperties(String pom) {
-    Matcher versions = Pattern.compile("<(akka[\\w.-]*\\.version)>").matcher(pom);
-    while (versions.find()) {
-      if (!PROPERTIES.containsKey(versions.group(1))) {
-        problem("pom.xml", pom, versions, "Add Pekko's version to PROPERTIES in " + HOME + ".");
+    Matcher used = Pattern.compile("<(pekko[\\w.-]*\\.version)>").matcher(pom);
+    while (used.find()) {
+      if (!properties.containsKey(used.group(1))) {
+        problem("pom.xml", pom, used, "Add this property to the POMs in " + HOME + "/versions.");
       }
     }
     String text = pom;
-    for (Map.Entry<String, String> property : PROPERTIES.entrySet()) {
+    for (Map.Entry<String, String> property : properties.entrySet()) {
       String name = property.getKey();
       Matcher found = Pattern.compile("(<" + Pattern.quote(name) + ">)[^<]*").matcher(text);
       if (found.find()) {
         text = found.replaceFirst("$1" + property.getValue());
       } else {
         problems.add(
-            "pom.xml: there is no property %s. Remove it from PROPERTIES in %s."
+            "pom.xml: there is no property %s. Remove it from the POMs in %s/versions."
                 .formatted(name, HOME));
       }
     }

@@ -3,7 +3,7 @@ s|(<artifactId>tidemark-[a-z0-9-]+)<|\1_3<|
 s|_2\.13<|_3<|
 
 # It names the versions that have run with Scala 3. Management and Projection have numbers of their own.
-/<artifactId>pekko-(actor|bom|cluster|persistence|protobuf|serialization|slf4j|stream)/{
+/<artifactId>pekko-(actor|cluster|coordination|discovery|distributed|multi-node|osgi|persistence|pki|protobuf|remote|serialization|slf4j|stream|testkit)/{
   n
   s|<version>[^<]+|<version>1.1.3|
 }

@@ -41,8 +41,7 @@
       <artifactId>akka-management_2.13</artifactId>
       <version>1.4.0</version>
     </dependency>
-    <!-- akka -->
-    <!-- Akka Management asks for a version of Akka HTTP that has a known vulnerability. -->
+    <!-- akka --><!-- Akka Management asks for a version of Akka HTTP that has a known vulnerability. --><!-- /akka -->
     <dependency>
       <groupId>com.typesafe.akka</groupId>
       <artifactId>akka-http_2.13</artifactId>
@@ -53,7 +52,6 @@
       <artifactId>akka-http-spray-json_2.13</artifactId>
       <version>10.5.3</version>
     </dependency>
-    <!-- /akka -->
     <dependency>
       <groupId>io.tidemark</groupId>
       <artifactId>tidemark-management</artifactId>

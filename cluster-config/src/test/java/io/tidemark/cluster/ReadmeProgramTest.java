@@ -84,6 +84,8 @@ class ReadmeProgramTest {
 
     assertThat(output.lines())
         .filteredOn(line -> !line.matches(REPLAY_NOTICE))
+        // Pekko 2 rightly says this of any cluster without TLS, such as the README's.
+        .filteredOn(line -> !line.contains("Artery remote is configured without TLS"))
         .noneMatch(line -> line.matches("(WARN|ERROR|SLF4J)\\b.*"));
     assertThat(output.substring(0, shutdownStart)).doesNotContain("dead letter");
     assertThat(output.lines().filter(line -> line.contains("dead letter")))

@@ -70,7 +70,7 @@ class DocDependenciesTest {
 
   /** Without comments and spaces, and with the same group for both editions. */
   private static List<String> dependencies(String xml) {
-    String plain = xml.replaceAll("(?s)<!--.*?-->|\\s|(?<=io\\.tidemark)\\.pekko", "");
+    String plain = xml.replaceAll("(?s)<!--.*?-->|\\s|(?<=io\\.tidemark)\\.pekko2?", "");
     return find("<dependency>.*?</dependency>", plain);
   }
 

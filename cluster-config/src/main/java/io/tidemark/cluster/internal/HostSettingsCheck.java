@@ -28,10 +28,11 @@ public final class HostSettingsCheck {
       "akka.actor.deployment.\"/cluster/core/daemon\".mailbox";
 
   /**
-   * Matches the releases of the actor library with which either edition of Tidemark is tested. One
-   * pattern serves both editions, because their version numbers do not overlap.
+   * The releases in the table of docs/reference/versions.md, each of which a check runs. One list
+   * serves all editions, because their version numbers do not overlap.
    */
-  private static final String TESTED_VERSIONS = "2\\.8\\.5|2\\.6\\.21|1\\..*|2\\.0\\..*";
+  static final List<String> TESTED_VERSIONS =
+      List.of("2.8.5", "2.6.21", "2.1.0", "1.7.1", "1.1.5", "1.1.3", "1.0.3");
 
   private HostSettingsCheck() {}
 
@@ -123,7 +124,7 @@ public final class HostSettingsCheck {
   public static List<String> warnings(Config config) {
     List<String> warnings = new ArrayList<>(SettingNameValidator.describeIgnoredSettings(config));
     String version = config.getString("akka.version");
-    if (!version.matches(TESTED_VERSIONS)) {
+    if (!TESTED_VERSIONS.contains(version)) {
       warnings.add(
           "akka.version is %s, but Tidemark uses internal classes of Akka and was not tested with this release. Import tidemark-bom to get a tested one"
               .formatted(version));

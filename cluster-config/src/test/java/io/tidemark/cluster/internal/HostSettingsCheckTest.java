@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
+import io.tidemark.jvm.ProjectTree;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -35,7 +37,9 @@ class HostSettingsCheckTest {
   @CsvSource({
     "tidemark.ports.liveness, 0",
     "tidemark.data-connections, off",
-    "akka.version, 0.9.1"
+    "akka.version, 0.9.1",
+    "akka.version, 1.6.0",
+    "akka.version, 2.0.0"
   })
   void a_risky_application_setting_causes_one_warning_that_names_the_setting(
       String path, String value) {
@@ -57,9 +61,18 @@ class HostSettingsCheckTest {
         .hasMessageContaining(remedy);
   }
 
-  @ParameterizedTest
-  @CsvSource({"2.8.5", "2.6.21", "1.7.0", "1.0.3"})
-  void a_tested_version_causes_no_warning(String version) {
-    assertThat(HostSettingsCheck.warnings(included("akka.version = " + version))).isEmpty();
+  @Test
+  void exactly_the_versions_that_the_checks_read_from_the_table_cause_no_warning() {
+    List<String> table =
+        ProjectTree.read("docs/reference/versions.md")
+            .lines()
+            .filter(line -> line.matches("\\| \\w+ \\| \\d+\\.\\d+\\.\\d+ \\|.*"))
+            .map(line -> line.split(" \\| ")[1])
+            .toList();
+
+    assertThat(HostSettingsCheck.TESTED_VERSIONS).hasSameElementsAs(table);
+    for (String version : table) {
+      assertThat(HostSettingsCheck.warnings(included("akka.version = " + version))).isEmpty();
+    }
   }
 }

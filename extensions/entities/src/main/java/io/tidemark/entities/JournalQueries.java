@@ -221,7 +221,6 @@ public class JournalQueries
                                     .toList()));
   }
 
-  // <!-- akka -->
   /** Like {@link #currentEventsByPersistenceId}, but emits typed envelopes. */
   public <E>
       Source<akka.persistence.query.typed.EventEnvelope<E>, NotUsed>
@@ -366,8 +365,6 @@ public class JournalQueries
                                   .concatLazy(laterEvents);
                             })));
   }
-
-  // <!-- /akka -->
 
   @Override
   public int sliceForPersistenceId(String persistenceId) {

@@ -24,24 +24,24 @@ final class ReadJournalFactory {
   private ReadJournalFactory() {}
 
   static JournalQueries forJava(JournalStores stores, JournalPluginSettings settings) {
-    // <!-- akka -->
+    // <!-- not pekko 1 -->
     if (hasNewerInterfaces()) {
       return NewerJavaQueries.create(stores, settings);
     }
-    // <!-- /akka -->
+    // <!-- /not pekko 1 -->
     return new JournalQueries(stores, settings);
   }
 
   static ScalaJournalQueries forScala(JournalQueries queries, Persistence persistence) {
-    // <!-- akka -->
+    // <!-- not pekko 1 -->
     if (hasNewerInterfaces()) {
       return NewerScalaQueries.create(queries, persistence);
     }
-    // <!-- /akka -->
+    // <!-- /not pekko 1 -->
     return new ScalaJournalQueries(queries, persistence);
   }
 
-  // <!-- akka -->
+  // <!-- not pekko 1 -->
   /**
    * Returns whether the application's version of Akka has all the newer query interfaces. It is
    * enough to look for the interface that Akka added last.
@@ -157,5 +157,5 @@ final class ReadJournalFactory {
           .asScala();
     }
   }
-  // <!-- /akka -->
+  // <!-- /not pekko 1 -->
 }

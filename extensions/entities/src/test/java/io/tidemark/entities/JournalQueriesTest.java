@@ -383,7 +383,7 @@ class JournalQueriesTest {
     assertEquals(List.of(), all(queries.currentPersistenceIds(Optional.empty(), 0)));
   }
 
-  // <!-- akka -->
+  // <!-- not pekko 1 -->
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -395,10 +395,13 @@ class JournalQueriesTest {
   void the_plugin_implements_the_newer_query_interfaces_where_akka_has_them(String name)
       throws ClassNotFoundException {
     Object inScala = PersistenceQuery.get(system).readJournalFor(JournalQueries.IDENTIFIER);
+    String typed = akka.persistence.query.typed.EventEnvelope.class.getPackageName();
 
-    assertInstanceOf(Class.forName("akka.persistence.query.typed.javadsl." + name), queries);
-    assertInstanceOf(Class.forName("akka.persistence.query.typed.scaladsl." + name), inScala);
+    assertInstanceOf(Class.forName(typed + ".javadsl." + name), queries);
+    assertInstanceOf(Class.forName(typed + ".scaladsl." + name), inScala);
   }
+
+  // <!-- /not pekko 1 -->
 
   @Test
   @Tag("long")
@@ -498,6 +501,7 @@ class JournalQueriesTest {
     assertMessageContains(failureOf(query.run(system)), "Lost|b", "snapshot 2 was deleted");
   }
 
+  // <!-- not pekko 1 -->
   @Test
   void typed_event_envelopes_contain_the_tags_of_the_event() {
     Notebook.of("Typed|1").write(tagged("a", "typed"));
@@ -509,6 +513,8 @@ class JournalQueriesTest {
         Set.of("typed"),
         all(queries.currentEventsBySlices("Typed", 0, 1023, Offset.noOffset())).get(0).getTags());
   }
+
+  // <!-- /not pekko 1 -->
 
   @Test
   @Tag("long")
@@ -536,8 +542,6 @@ class JournalQueriesTest {
                 .eventsByPersistenceIdStartingFromSnapshot("Snap|1", 1, 4, it -> it)
                 .map(it -> it.event())));
   }
-
-  // <!-- /akka -->
 
   private Source<akka.persistence.query.typed.EventEnvelope<Object>, NotUsed> bySlices(
       String type, Offset offset) {
@@ -590,13 +594,11 @@ class JournalQueriesTest {
     assertEquals(List.of("e", "f"), all(bySlices("Missed", afterD).map(it -> it.event())));
     assertEquals(List.of("e"), events(queries.currentEventsByTag("early", early)));
     assertEquals(2, all(bySlices("Missed", Offset.timestamp(Instant.EPOCH))).size());
-    // <!-- akka -->
     var fromSnapshots =
         queries.currentEventsBySlicesStartingFromSnapshots("Missed", 0, 1023, afterB, it -> it);
     assertMissedEvents(fromSnapshots, "Missed|1");
     notebook.storeSnapshot("a to f");
     assertEquals(List.of("a to f"), all(fromSnapshots.map(it -> it.event())));
-    // <!-- /akka -->
   }
 
   @Test

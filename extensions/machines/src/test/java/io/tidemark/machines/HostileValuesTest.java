@@ -183,7 +183,8 @@ class HostileValuesTest {
   void a_zstandard_value_is_read_and_checked_where_the_jackson_serializer_knows_the_format()
       throws Exception {
     assumeTrue(
-        SYSTEM.settings().config().hasPath("akka.serialization.jackson.compression.zstd-level"));
+        SYSTEM.settings().config().hasPath("akka.serialization.jackson.compression.zstd-level"),
+        "this version's Jackson serializer does not read Zstandard");
     byte[] nested = ("{\"other\":" + "[".repeat(100) + "]".repeat(100) + "}").getBytes(UTF_8);
     byte[] valid = "{\"text\":\"abc\"}".getBytes(UTF_8);
 

@@ -55,7 +55,7 @@ class BuildToolsTest {
     String classPath =
         "target/classes" + File.pathSeparator + ProjectTree.read(project.resolve("jars"));
 
-    assertHasRun(editions.runJava(project, classPath, "shop.Application"), "2.8.5");
+    assertHasRun(editions.runJava(project, classPath, "shop.Application", List.of()), "2.8.5");
   }
 
   @Test

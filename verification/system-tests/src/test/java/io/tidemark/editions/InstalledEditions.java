@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Installs both editions as a user does, and runs build tools against the result.
+ * Installs all editions as a user does, and runs build tools against the result.
  *
  * <p>The editions are built in a copy of the sources, because other tests are using the jars of
  * this build. They are installed into a private repository, so that the tests neither change nor
@@ -81,10 +81,10 @@ final class InstalledEditions {
     }
   }
 
-  /** Returns a file of the test application, with the names of the given toolkit. */
-  Path applicationFile(String toolkit, String name) {
-    Path edition = toolkit.equals("akka") ? sources : sources.resolve("target/pekko");
-    return edition.resolve("verification/system-tests/build-tools").resolve(name);
+  /** Returns a file of the test application, with the names of the given edition. */
+  Path applicationFile(String edition, String name) {
+    Path root = edition.equals("akka") ? sources : sources.resolve("target/" + edition);
+    return root.resolve("verification/system-tests/build-tools").resolve(name);
   }
 
   /** Returns the jar of a module of the edition for Akka in the private repository. */
@@ -129,7 +129,7 @@ final class InstalledEditions {
       throws IOException, InterruptedException {
     Path project = root.resolve(tested.name());
     Files.copy(
-        applicationFile(tested.toolkit(), "application.conf"), project.resolve("application.conf"));
+        applicationFile(tested.edition(), "application.conf"), project.resolve("application.conf"));
     String classPath = "." + File.pathSeparator + ProjectTree.read(project.resolve("jars"));
     List<String> javac =
         new ArrayList<>(
@@ -143,22 +143,19 @@ final class InstalledEditions {
                 "."));
     Stream.of("JsonSerializable", "Application", main)
         .distinct()
-        .forEach(name -> javac.add(applicationFile(tested.toolkit(), name + ".java").toString()));
+        .forEach(name -> javac.add(applicationFile(tested.edition(), name + ".java").toString()));
 
     run(project, javac.toArray(String[]::new));
-    return runJava(project, classPath, "shop." + main);
+    return runJava(project, classPath, "shop." + main, tested.jvmOptions());
   }
 
-  String runJava(Path project, String classPath, String main)
+  String runJava(Path project, String classPath, String main, List<String> options)
       throws IOException, InterruptedException {
-    return run(
-        project,
-        JavaCommand.JAVA,
-        "-XX:TieredStopAtLevel=1",
-        "-XX:+UseSerialGC",
-        "-cp",
-        classPath,
-        main);
+    List<String> command =
+        new ArrayList<>(List.of(JavaCommand.JAVA, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"));
+    command.addAll(options);
+    command.addAll(List.of("-cp", classPath, main));
+    return run(project, command.toArray(String[]::new));
   }
 
   String runSbt(Path project, String task) throws IOException, InterruptedException {

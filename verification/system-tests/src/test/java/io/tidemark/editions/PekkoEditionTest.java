@@ -14,20 +14,25 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tidemark for Apache Pekko is made from these sources by a program. */
 @Tag("long")
 @Tag("source-rules")
 class PekkoEditionTest {
   private static final Path ROOT = ProjectTree.ROOT;
+  private static final String VERSIONS = "distribution/pekko/versions/%s/pom.xml";
 
   @TempDir private Path dir;
 
-  @Test
-  void the_generator_translates_the_whole_source_tree_without_errors() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"pekko2", "pekko"})
+  void the_generator_translates_the_whole_source_tree_without_errors(String edition)
+      throws Exception {
     Path target = dir.resolve("pekko");
 
-    Outcome outcome = translate(ROOT, target);
+    Outcome outcome = translate(edition, ROOT, target);
 
     assertEquals(0, outcome.code(), outcome.output());
     String serializer = "foundation/client/src/main/java/io/tidemark/serialization/Serializer.java";
@@ -43,17 +48,33 @@ class PekkoEditionTest {
     assertFalse(Files.readString(target.resolve(reasons)).contains("Business Source License"));
   }
 
+  /** Otherwise an update of the version would make each node warn that it is untested. */
+  @ParameterizedTest
+  @ValueSource(strings = {"pekko2", "pekko"})
+  void the_version_that_an_edition_is_built_with_is_in_the_table_of_tested_versions(
+      String edition) {
+    String pom = ProjectTree.read(VERSIONS.formatted(edition));
+
+    assertTrue(
+        TestedVersion.all().stream()
+            .filter(tested -> tested.edition().equals(edition))
+            .anyMatch(tested -> pom.contains("<pekko.version>" + tested.version() + "<")));
+  }
+
   @Test
   void an_untranslatable_text_is_reported_with_its_line_and_a_suggested_fix() throws Exception {
     Path source = dir.resolve("foundation/client/src/main/java/Client.java");
     Files.createDirectories(source.getParent());
     Files.createDirectories(dir.resolve("distribution/pekko/replace"));
     Files.createDirectories(dir.resolve("distribution/pekko/add"));
+    Path versions = dir.resolve(VERSIONS.formatted("pekko"));
+    Files.createDirectories(versions.getParent());
+    Files.copy(ROOT.resolve(VERSIONS.formatted("pekko")), versions);
     Files.writeString(source, "class Client {\n  Object done = completedStage(null);\n}\n");
     Files.writeString(dir.resolve("README.md"), "# Client\n\nIt needs Akka 2.8.5.\n");
     Path target = dir.resolve("target/pekko");
 
-    Outcome outcome = translate(dir, target);
+    Outcome outcome = translate("pekko", dir, target);
 
     assertEquals(1, outcome.code(), outcome.output());
     assertTrue(
@@ -66,13 +87,14 @@ class PekkoEditionTest {
 
   private record Outcome(int code, String output) {}
 
-  private static Outcome translate(Path sources, Path target)
+  private static Outcome translate(String edition, Path sources, Path target)
       throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(
                 JavaCommand.JAVA,
                 "-XX:TieredStopAtLevel=1",
                 ROOT.resolve("distribution/pekko/PekkoEdition.java").toString(),
+                edition,
                 sources.toString(),
                 target.toString())
             .redirectErrorStream(true)

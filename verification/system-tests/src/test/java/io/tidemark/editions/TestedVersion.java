@@ -33,6 +33,18 @@ record TestedVersion(String toolkit, String version, String scala, Optional<Stri
     return toolkit.equals("akka");
   }
 
+  /** Returns the edition of Tidemark that runs on this version: "akka", "pekko" or "pekko2". */
+  String edition() {
+    return !isAkka() && version.startsWith("2.") ? "pekko2" : toolkit;
+  }
+
+  /** Returns the options that the guide tells users of this version to give to the JVM. */
+  List<String> jvmOptions() {
+    return edition().equals("pekko2")
+        ? List.of("--add-opens=java.base/jdk.internal.misc=ALL-UNNAMED")
+        : List.of();
+  }
+
   /** Returns a name that each build tool accepts for a project, such as "akka_2_6_21_for_2_13". */
   String name() {
     return (toolkit + "_" + version + "_for_" + scala).replace('.', '_');
@@ -60,7 +72,7 @@ record TestedVersion(String toolkit, String version, String scala, Optional<Stri
   Dependency tidemarkModule(String name) {
     boolean hasSuffix = scala.equals("3") || name.equals("scaladsl");
     return new Dependency(
-        isAkka() ? "io.tidemark" : "io.tidemark.pekko",
+        isAkka() ? "io.tidemark" : "io.tidemark." + edition(),
         "tidemark-" + name + (hasSuffix ? "_" + scala : ""),
         ProjectTree.read(".mvn/maven.config").split("-Drevision=")[1].split("\\s")[0]);
   }

@@ -157,7 +157,7 @@ public final class ForkedJava {
         .map(Path::of)
         .filter(entry -> !entry.endsWith("test-classes"))
         .filter(entry -> !entry.getFileName().toString().endsWith("-tests.jar"))
-        .filter(entry -> !entry.getFileName().toString().contains("testkit_"));
+        .filter(entry -> !entry.getFileName().toString().matches(".*testkit(-typed)?_.*"));
   }
 
   /** An archive knows classes of jars only. */

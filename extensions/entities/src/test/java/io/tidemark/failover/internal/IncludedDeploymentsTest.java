@@ -24,7 +24,6 @@ import akka.persistence.Persistence;
 import akka.testkit.javadsl.TestKit;
 import com.typesafe.config.ConfigFactory;
 import java.time.Duration;
-import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
@@ -173,10 +172,12 @@ class IncludedDeploymentsTest {
     start("tidemark-failover");
     CountDownLatch requests = new CountDownLatch(10);
     var failing =
-        new ShardCoordinator.AbstractShardAllocationStrategy() {
+        new ShardCoordinator.ShardAllocationStrategy() {
           @Override
           public Future<ActorRef> allocateShard(
-              ActorRef requester, String shard, Map<ActorRef, IndexedSeq<String>> allocations) {
+              ActorRef requester,
+              String shard,
+              scala.collection.immutable.Map<ActorRef, IndexedSeq<String>> allocations) {
             requests.countDown();
             return requests.getCount() == 0
                 ? Futures.successful(requester)
@@ -184,9 +185,10 @@ class IncludedDeploymentsTest {
           }
 
           @Override
-          public Future<Set<String>> rebalance(
-              Map<ActorRef, IndexedSeq<String>> allocations, Set<String> inProgress) {
-            return Futures.successful(Set.of());
+          public Future<scala.collection.immutable.Set<String>> rebalance(
+              scala.collection.immutable.Map<ActorRef, IndexedSeq<String>> allocations,
+              scala.collection.immutable.Set<String> inProgress) {
+            return Futures.successful(scala.collection.immutable.Set$.MODULE$.<String>empty());
           }
         };
     ClusterSharding.get(system)

@@ -24,12 +24,12 @@ import scala.jdk.javaapi.CollectionConverters;
  * as a recovery does. An adapter that a typed behavior defines in its code is not applied.
  */
 public final class EventEnvelopeFactory {
-  // <!-- akka -->
-  /** Whether envelopes can carry tags, which they cannot in Akka 2.6. */
+  // <!-- not pekko 1 -->
+  /** Whether envelopes can carry tags, which they cannot in older versions of Akka. */
   private static final boolean HAS_TAGS =
       Stream.of(EventEnvelope.class.getMethods()).anyMatch(it -> it.getName().equals("tags"));
 
-  // <!-- /akka -->
+  // <!-- /not pekko 1 -->
 
   private final PayloadSerialization payloads;
   private final EventAdapters adapters;
@@ -92,7 +92,7 @@ public final class EventEnvelopeFactory {
 
   private static <E> EventEnvelope<E> newEnvelope(
       StreamId streamId, StoredEvent stored, E event, Option<Object> metadata, Offset offset) {
-    // <!-- akka -->
+    // <!-- not pekko 1 -->
     if (HAS_TAGS) {
       return new EventEnvelope<>(
           offset,
@@ -107,7 +107,7 @@ public final class EventEnvelopeFactory {
           "",
           CollectionConverters.asScala(stored.tags()).<String>toSet());
     }
-    // <!-- /akka -->
+    // <!-- /not pekko 1 -->
     return new EventEnvelope<>(
         offset,
         streamId.persistenceId(),
