@@ -4,12 +4,12 @@ import io.tidemark.management.internal.status.ClusterView;
 import io.tidemark.management.internal.status.Figure;
 import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.GroupLag.Position;
-import io.tidemark.management.internal.status.GroupLag.State;
 import io.tidemark.management.internal.status.QuantityFormatter;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Optional;
 import java.util.function.BiFunction;
 
 /**
@@ -29,19 +29,42 @@ final class GroupDiagnosis {
 
   static List<Problem> findProblems(ClusterView view, List<GroupLag> groups) {
     GroupDiagnosis diagnosis = new GroupDiagnosis(groups);
-    diagnosis.report(State.STALLED, Kind.GROUP_STALLED, GroupDiagnosis::describeStall);
-    diagnosis.report(State.BEYOND_END, Kind.GROUP_OFFSET_BEYOND_END, GroupDiagnosis::describeEnd);
-    diagnosis.report(State.BELOW_START, Kind.GROUP_MISSED_RECORDS, GroupDiagnosis::describeStart);
-    diagnosis.report(State.STOPPED, Kind.GROUP_EMPTY, GroupDiagnosis::describeStop);
+    diagnosis.report(Kind.GROUP_STALLED, GroupDiagnosis::describeStall);
+    diagnosis.report(Kind.GROUP_OFFSET_BEYOND_END, GroupDiagnosis::describeEnd);
+    diagnosis.report(Kind.GROUP_NEVER_COMMITTED, GroupDiagnosis::describeStall);
+    diagnosis.report(Kind.GROUP_MISSED_RECORDS, GroupDiagnosis::describeStart);
+    diagnosis.report(Kind.GROUP_EMPTY, GroupDiagnosis::describeStop);
     diagnosis.checkUnknownLag(view.countUnavailableCoordinators());
     return diagnosis.problems;
   }
 
-  /** Adds a problem for each of the groups in this state that lag most, and counts the others. */
-  private void report(State state, Kind kind, BiFunction<GroupLag, Position, String> describe) {
+  /** Returns the kind of problem that a group has in a partition, if any. */
+  private static Optional<Kind> kindOf(Position position) {
+    return switch (position.state()) {
+      // Without a commit, a consumer that hangs cannot be told from one that has started at the
+      // log's end or never commits, such as a console consumer. Those must not fail the status.
+      case STALLED ->
+          Optional.of(position.committed() < 0 ? Kind.GROUP_NEVER_COMMITTED : Kind.GROUP_STALLED);
+      case BEYOND_END -> Optional.of(Kind.GROUP_OFFSET_BEYOND_END);
+      case BELOW_START -> Optional.of(Kind.GROUP_MISSED_RECORDS);
+      case STOPPED -> Optional.of(Kind.GROUP_EMPTY);
+      case UNKNOWN, BEHIND, UP_TO_DATE -> Optional.empty();
+    };
+  }
+
+  /** Returns whether this is the most serious kind of problem in any of the group's partitions. */
+  private static boolean isWorst(Kind kind, GroupLag group) {
+    return group.partitions().stream()
+        .flatMap(it -> kindOf(it).stream())
+        .min(Comparator.naturalOrder())
+        .equals(Optional.of(kind));
+  }
+
+  /** Adds a problem for each of the affected groups that lag most, and counts the others. */
+  private void report(Kind kind, BiFunction<GroupLag, Position, String> describe) {
     List<GroupLag> affected =
         groups.stream()
-            .filter(it -> it.state() == state)
+            .filter(it -> isWorst(kind, it))
             .sorted(Comparator.comparing(GroupLag::lag, Figure.WORST_FIRST))
             .toList();
     int named = Math.min(MAX_GROUPS, affected.size());
@@ -49,7 +72,7 @@ final class GroupDiagnosis {
       GroupLag group = affected.get(i);
       Position worst =
           group.partitions().stream()
-              .filter(it -> it.state() == state)
+              .filter(it -> kindOf(it).equals(Optional.of(kind)))
               .max(Comparator.comparingLong(Position::stalledMs))
               .orElseThrow();
       String others =

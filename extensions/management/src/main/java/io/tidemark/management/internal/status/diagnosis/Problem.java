@@ -161,6 +161,9 @@ public record Problem(Kind kind, Severity severity, String summary, String text,
     GROUP_LAG_UNKNOWN(
         Severity.WARNING,
         "This is usual for some seconds while leaders move. If it lasts, resolve the problems of nodes and partitions first."),
+    GROUP_NEVER_COMMITTED(
+        Severity.INFO,
+        "If the consumer should commit, read its log: it may hang at its first record. A consumer that does not commit, or that waits at the log's end, looks the same."),
     GROUP_MISSED_RECORDS(
         Severity.INFO,
         "If the group needs every record, raise the topic's retention. Delete the group if it is no longer needed."),

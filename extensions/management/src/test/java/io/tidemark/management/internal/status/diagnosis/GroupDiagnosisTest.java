@@ -41,7 +41,16 @@ class GroupDiagnosisTest {
     assertPoll(0, Figure.of(500), State.BEHIND);
     assertPoll(90, Figure.of(500), State.STALLED);
 
-    assertProblem(Kind.GROUP_STALLED, "where it has never committed");
+    assertProblem(Kind.GROUP_NEVER_COMMITTED, "where it has never committed");
+  }
+
+  @Test
+  void a_member_that_has_never_committed_leaves_the_cluster_healthy() {
+    cluster.pollAt(0);
+    cluster.highWatermark = 600;
+    cluster.pollAt(900);
+
+    assertTrue(cluster.status().healthy());
   }
 
   @Test
@@ -50,6 +59,7 @@ class GroupDiagnosisTest {
     cluster.pollAt(0);
     cluster.pollAt(90);
     assertProblem(Kind.GROUP_STALLED, "for 90 s in partition 0 of topic 'orders', at offset 40");
+    assertFalse(cluster.status().healthy());
 
     cluster.committed = 41;
     assertPoll(100, Figure.of(459), State.BEHIND);
@@ -68,7 +78,9 @@ class GroupDiagnosisTest {
     cluster.pollAt(0);
 
     assertEquals(90_000, cluster.pollAt(90).stalledMs());
-    assertProblem(Kind.GROUP_STALLED, "a consumer that joins and leaves again");
+    assertProblem(
+        committed < 0 ? Kind.GROUP_NEVER_COMMITTED : Kind.GROUP_STALLED,
+        "a consumer that joins and leaves again");
   }
 
   @Test
@@ -185,6 +197,7 @@ class GroupDiagnosisTest {
   @Test
   void stalled_groups_that_the_status_does_not_name_are_counted() {
     cluster.groupIds = IntStream.range(0, 8).mapToObj(it -> "g" + it).toList();
+    cluster.committed = 100;
     cluster.pollAt(0);
     cluster.pollAt(90);
 
