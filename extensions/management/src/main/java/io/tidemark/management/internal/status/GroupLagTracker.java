@@ -15,6 +15,7 @@ import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -114,6 +115,7 @@ public final class GroupLagTracker {
     List<Position> positions = new ArrayList<>();
     known.forEach(
         (partition, detector) -> {
+          detector.observeOutage();
           if (view.image().partition(partition) != null) {
             positions.add(unknownPosition(view, partition, /* member= */ null, detector));
           }
@@ -178,7 +180,7 @@ public final class GroupLagTracker {
           (partition, committed) -> {
             StallDetector detector = known.get(partition);
             if (detector == null || detector.committed() != committed) {
-              detector = new StallDetector(committed, nowMs);
+              detector = new StallDetector(committed);
             }
             current.put(partition, detector);
             positions.add(positionIn(partition, detector));
@@ -192,15 +194,21 @@ public final class GroupLagTracker {
       String member = assignedMembers.get(partition);
       ReplicaStatus log = view.leaderLog(partition).orElse(null);
       if (log == null) {
+        detector.observeOutage();
         return unknownPosition(view, partition, member, detector);
       }
-      PartitionLag lag = detector.compareWith(log.startOffset(), log.highWatermark(), nowMs);
-      long stalledMs = measureStall(partition, detector, lag);
+      PartitionLag lag = detector.compareWith(log, nowMs);
+      long waitedMs = measureStall(partition, detector, lag);
+      OptionalLong consumerTimeMs = detector.observeConsumer(group, nowMs);
+      // A consumer that starts after a pause or an outage needs time for its first commit.
+      boolean isStarting =
+          consumerTimeMs.isPresent() && consumerTimeMs.getAsLong() <= stalledAfterMs;
+      long stalledMs = isStarting ? 0 : waitedMs;
       long unread = lag.lag(detector.mayHaveRecords(lag));
       State state;
       if (lag.isBeyondEnd()) {
         state = State.BEYOND_END;
-      } else if (stalledMs > 0 && hasConsumerWithin(stalledMs)) {
+      } else if (stalledMs > 0 && consumerTimeMs.isPresent()) {
         state = State.STALLED;
       } else if (detector.hasMissedRecords(lag)) {
         state = State.BELOW_START;
@@ -241,15 +249,6 @@ public final class GroupLagTracker {
                   contentLookup.apply(
                       new Range(view.topicOf(partition), partition.partition(), from, until)));
       return waitedMs > stalledAfterMs ? waitedMs : 0;
-    }
-
-    /**
-     * Returns whether a consumer runs, or has joined during the stall and left without progress. A
-     * consumer that was stopped on purpose had joined before the stall began.
-     */
-    private boolean hasConsumerWithin(long stalledMs) {
-      return !group.members().isEmpty()
-          || (group.sinceJoinMs() > 0 && group.sinceJoinMs() < stalledMs);
     }
   }
 }

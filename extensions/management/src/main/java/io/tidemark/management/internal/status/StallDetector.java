@@ -1,6 +1,9 @@
 package io.tidemark.management.internal.status;
 
+import io.tidemark.internal.partition.ReplicaStatus;
+import io.tidemark.internal.protocol.group.GroupResponse.ListedGroup;
 import io.tidemark.internal.protocol.group.PartitionLag;
+import java.util.OptionalLong;
 import java.util.function.BiFunction;
 
 /**
@@ -19,7 +22,9 @@ final class StallDetector {
   private static final long REPORT_DELAY_MS = 4_000;
 
   private final long committed;
-  private final long firstSeenMs;
+
+  /** Since when the offset has been beyond the log's end in every poll. */
+  private OptionalLong beyondEndSinceMs = OptionalLong.empty();
 
   /** The offsets from the committed one up to this one are known to contain no record. */
   private long emptyUntil;
@@ -32,20 +37,61 @@ final class StallDetector {
   /** The high watermark at {@link #waitingSinceMs}. */
   private long waitingUntilOffset;
 
-  StallDetector(long committed, long nowMs) {
+  /** For how much of the wait a consumer has been able to commit. */
+  private long consumerTimeMs;
+
+  /** The time of the previous poll, if it found a consumer that was able to commit. */
+  private OptionalLong consumerSeenMs = OptionalLong.empty();
+
+  StallDetector(long committed) {
     this.committed = committed;
-    this.firstSeenMs = nowMs;
   }
 
   long committed() {
     return committed;
   }
 
-  /** Compares the offset with a log, whose report may be older than the commit. */
-  PartitionLag compareWith(long startOffset, long highWatermark, long nowMs) {
-    boolean isFresh = nowMs - firstSeenMs < REPORT_DELAY_MS;
+  /**
+   * Compares the offset with a log, whose report may be older than the commit. A new leader's high
+   * watermark may also be below offsets that were read earlier, but the end of its log is not.
+   */
+  PartitionLag compareWith(ReplicaStatus log, long nowMs) {
+    beyondEndSinceMs =
+        committed > log.endOffset()
+            ? OptionalLong.of(beyondEndSinceMs.orElse(nowMs))
+            : OptionalLong.empty();
+    boolean isBeyondEnd = nowMs - beyondEndSinceMs.orElse(nowMs) >= REPORT_DELAY_MS;
     return new PartitionLag(
-        isFresh ? Math.min(committed, highWatermark) : committed, startOffset, highWatermark);
+        isBeyondEnd ? committed : Math.min(committed, log.highWatermark()),
+        log.startOffset(),
+        log.highWatermark());
+  }
+
+  /**
+   * Records whether a consumer runs, or has joined during the wait and left without progress. A
+   * consumer that was stopped on purpose had joined before the wait began.
+   *
+   * @return for how long that has been so, or nothing if there is no such consumer
+   */
+  OptionalLong observeConsumer(ListedGroup group, long nowMs) {
+    boolean hasRejoined = group.sinceJoinMs() > 0 && group.sinceJoinMs() < nowMs - waitingSinceMs;
+    if (group.members().isEmpty() && !hasRejoined) {
+      forgetConsumer();
+      return OptionalLong.empty();
+    }
+    consumerTimeMs += nowMs - consumerSeenMs.orElse(nowMs);
+    consumerSeenMs = OptionalLong.of(nowMs);
+    return OptionalLong.of(consumerTimeMs);
+  }
+
+  /** Notes that the leader or the coordinator is missing, which is not the consumer's fault. */
+  void observeOutage() {
+    consumerSeenMs = OptionalLong.empty();
+  }
+
+  private void forgetConsumer() {
+    consumerTimeMs = 0;
+    consumerSeenMs = OptionalLong.empty();
   }
 
   /** Returns false if all unread offsets are known to contain no record. */
@@ -107,5 +153,6 @@ final class StallDetector {
     isWaiting = lag.lag(mayHaveRecords(lag)) > 0;
     waitingSinceMs = nowMs;
     waitingUntilOffset = lag.highWatermark();
+    forgetConsumer();
   }
 }

@@ -76,6 +76,7 @@ class GroupDiagnosisTest {
     cluster.hasMember = false;
     cluster.sinceJoinMs = 25_000;
     cluster.pollAt(0);
+    cluster.pollAt(28);
 
     assertEquals(90_000, cluster.pollAt(90).stalledMs());
     assertProblem(
@@ -103,8 +104,58 @@ class GroupDiagnosisTest {
 
     assertPoll(30, Figure.unknown(), State.UNKNOWN);
     assertProblem(Kind.GROUP_LAG_UNKNOWN, "such as 'billing'");
-    cluster.elect(ReportedCluster.ORDERS, 1);
-    assertEquals(90_000, assertPoll(90, Figure.of(400), State.STALLED).stalledMs());
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void an_outage_neither_counts_against_a_consumer_nor_clears_its_stall(boolean losesLeader) {
+    cluster.committed = 100;
+    cluster.pollAt(0);
+    cluster.pollAt(20);
+
+    pollDuringOutage(25, losesLeader);
+    assertPoll(300, Figure.of(400), State.BEHIND);
+    assertPoll(345, Figure.of(400), State.STALLED);
+    pollDuringOutage(350, losesLeader);
+    assertEquals(355_000, assertPoll(355, Figure.of(400), State.STALLED).stalledMs());
+  }
+
+  private void pollDuringOutage(long second, boolean losesLeader) {
+    cluster.elect(ReportedCluster.ORDERS, losesLeader ? -1 : 2);
+    cluster.coordinatorResponds = losesLeader;
+    assertPoll(second, Figure.unknown(), State.UNKNOWN);
+    cluster.elect(ReportedCluster.ORDERS, 2);
+    cluster.coordinatorResponds = true;
+  }
+
+  @Test
+  void a_consumer_that_starts_after_a_pause_has_the_whole_time_for_its_first_commit() {
+    cluster.committed = 100;
+    cluster.pollAt(0);
+    cluster.hasMember = false;
+    assertPoll(900, Figure.of(400), State.STOPPED);
+
+    cluster.hasMember = true;
+    cluster.sinceJoinMs = 1_000;
+    assertPoll(905, Figure.of(400), State.BEHIND);
+    assertTrue(cluster.status().healthy());
+    assertPoll(970, Figure.of(400), State.STALLED);
+  }
+
+  @Test
+  void an_old_offset_is_not_beyond_the_end_because_of_a_late_report_or_a_new_leader() {
+    cluster.committed = 500;
+    cluster.pollAt(0);
+
+    cluster.highWatermark = 450;
+    assertPoll(900, Figure.of(0), State.UP_TO_DATE);
+    cluster.offsetsAboveHighWatermark = 50;
+    assertPoll(905, Figure.of(0), State.UP_TO_DATE);
+    assertPoll(990, Figure.of(0), State.UP_TO_DATE);
+
+    cluster.offsetsAboveHighWatermark = 0;
+    cluster.pollAt(995);
+    assertPoll(1_000, Figure.of(450), State.BEYOND_END);
   }
 
   @Test

@@ -42,6 +42,7 @@ final class ReportedCluster {
   int controller = 1;
   long startOffset;
   long highWatermark = 500;
+  long offsetsAboveHighWatermark;
   long committed = -1;
   boolean hasMember = true;
   long sinceJoinMs;
@@ -102,7 +103,7 @@ final class ReportedCluster {
         new ReplicaStatus(
             ORDERS,
             startOffset,
-            highWatermark,
+            highWatermark + offsetsAboveHighWatermark,
             highWatermark,
             0,
             null,
