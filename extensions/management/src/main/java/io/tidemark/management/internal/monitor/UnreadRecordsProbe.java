@@ -10,11 +10,7 @@ import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.management.internal.status.GroupLagTracker.Content;
 import io.tidemark.management.internal.status.GroupLagTracker.Range;
 import java.time.Duration;
-import java.util.HashSet;
-import java.util.Map;
-import java.util.Set;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Checks whether a consumer group that appears to be stuck really has records left to read.
@@ -30,8 +26,7 @@ final class UnreadRecordsProbe {
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
   private final Node node;
-  private final Map<Range, Content> cache = new ConcurrentHashMap<>();
-  private final Set<Range> recentlyUsed = new HashSet<>();
+  private final RangeContentCache cache = new RangeContentCache();
   private final BoundedSourceQueue<Range> scanQueue;
 
   UnreadRecordsProbe(Node node) {
@@ -43,32 +38,17 @@ final class UnreadRecordsProbe {
             .run(node.system());
   }
 
-  /**
-   * Returns the cached content of the range, or UNKNOWN until a background scan has found it. Only
-   * one thread at a time may call this method and {@link #evictUnused}.
-   */
+  /** Returns the cached content of the range, or UNKNOWN until a background scan has found it. */
   Content lookUp(Range range) {
-    recentlyUsed.add(range);
-    if (cache.putIfAbsent(range, Content.UNKNOWN) == null && !scanQueue.offer(range).isEnqueued()) {
-      cache.remove(range);
-    }
-    // An open transaction will end, so drop that result from the cache to force a new scan.
-    if (cache.remove(range, Content.OPEN_TRANSACTION)) {
-      return Content.OPEN_TRANSACTION;
-    }
-    return cache.getOrDefault(range, Content.UNKNOWN);
+    return cache.lookUp(range, it -> scanQueue.offer(it).isEnqueued());
   }
 
   /** Removes the ranges from the cache that nobody has looked up since the last call. */
   void evictUnused() {
-    cache.keySet().retainAll(recentlyUsed);
-    recentlyUsed.clear();
+    cache.evictUnused();
   }
 
-  /**
-   * Reads a range, and caches what it contains. An unreadable range counts as containing records,
-   * because it blocks the consumers too.
-   */
+  /** Reads a range, and caches what it contains. */
   private CompletionStage<Range> scanRange(Range range) {
     return node.client()
         .reader(range.topic(), range.partition(), IsolationLevel.READ_COMMITTED)
@@ -76,7 +56,11 @@ final class UnreadRecordsProbe {
             reader -> readContent(reader, range).whenComplete((content, failure) -> reader.stop()))
         .handle(
             (content, failure) -> {
-              cache.replace(range, failure == null ? content : Content.RECORDS);
+              if (failure == null) {
+                cache.complete(range, content);
+              } else {
+                cache.fail(range);
+              }
               return range;
             });
   }
