@@ -117,6 +117,10 @@ class GroupLagTest {
         .runWith(Sink.never(), TIDEMARK.system());
 
     assertThat(assertEverywhere("uncommitted", 20, "STALLED").uncommittedPartitions()).hasSize(1);
+    assertThat(DASHBOARDS.getFirst().await("status", _ -> true).get("problems"))
+        .filteredOn(it -> it.get("text").asText().contains("'uncommitted'"))
+        .extracting(it -> it.get("severity").asText())
+        .containsExactly("INFO");
   }
 
   @Test
