@@ -1,7 +1,7 @@
 package io.tidemark.management.internal.monitor;
 
-import io.tidemark.management.internal.status.GroupLagTracker.Content;
 import io.tidemark.management.internal.status.GroupLagTracker.Range;
+import io.tidemark.management.internal.status.RangeContent;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Map;
@@ -16,7 +16,7 @@ import java.util.function.Predicate;
  * a group look stalled for good.
  */
 final class RangeContentCache {
-  private record Entry(Content content, boolean needsScan) {}
+  private record Entry(RangeContent content, boolean needsScan) {}
 
   private final Map<Range, Entry> entries = new HashMap<>();
   private final Set<Range> recentlyUsed = new HashSet<>();
@@ -26,10 +26,10 @@ final class RangeContentCache {
    *
    * @param startScan starts a scan in the background, and returns false if there is no room for it
    */
-  synchronized Content lookUp(Range range, Predicate<Range> startScan) {
+  synchronized RangeContent lookUp(Range range, Predicate<Range> startScan) {
     recentlyUsed.add(range);
-    Entry entry = entries.getOrDefault(range, new Entry(Content.UNKNOWN, true));
-    if (entry.content() == Content.OPEN_TRANSACTION) {
+    Entry entry = entries.getOrDefault(range, new Entry(RangeContent.UNKNOWN, true));
+    if (entry.content() == RangeContent.OPEN_TRANSACTION) {
       // The transaction will end, so this result is used only once.
       entries.remove(range);
     } else if (entry.needsScan()) {
@@ -38,13 +38,13 @@ final class RangeContentCache {
     return entry.content();
   }
 
-  synchronized void complete(Range range, Content content) {
+  synchronized void complete(Range range, RangeContent content) {
     entries.replace(range, new Entry(content, false));
   }
 
   /** Counts an unreadable range as containing records, because it blocks the consumers too. */
   synchronized void fail(Range range) {
-    entries.replace(range, new Entry(Content.RECORDS, true));
+    entries.replace(range, new Entry(RangeContent.RECORDS, true));
   }
 
   /** Removes the ranges that nobody has looked up since the last call. */

@@ -7,8 +7,8 @@ import io.tidemark.client.PartitionReader;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.dispatch.ForeignStages;
-import io.tidemark.management.internal.status.GroupLagTracker.Content;
 import io.tidemark.management.internal.status.GroupLagTracker.Range;
+import io.tidemark.management.internal.status.RangeContent;
 import java.time.Duration;
 import java.util.concurrent.CompletionStage;
 
@@ -39,7 +39,7 @@ final class UnreadRecordsProbe {
   }
 
   /** Returns the cached content of the range, or UNKNOWN until a background scan has found it. */
-  Content lookUp(Range range) {
+  RangeContent lookUp(Range range) {
     return cache.lookUp(range, it -> scanQueue.offer(it).isEnqueued());
   }
 
@@ -65,7 +65,7 @@ final class UnreadRecordsProbe {
             });
   }
 
-  private CompletionStage<Content> readContent(PartitionReader reader, Range range) {
+  private CompletionStage<RangeContent> readContent(PartitionReader reader, Range range) {
     return reader
         .earliest()
         .thenCompose(
@@ -78,14 +78,14 @@ final class UnreadRecordsProbe {
   /**
    * Looks for one record in the part of the range that a {@code read_committed} consumer can read.
    */
-  private CompletionStage<Content> readContent(
+  private CompletionStage<RangeContent> readContent(
       PartitionReader reader, Range range, long logStartOffset, long lastStableOffset) {
-    Content contentWithoutRecords =
-        lastStableOffset < range.until() ? Content.OPEN_TRANSACTION : Content.NOTHING;
+    RangeContent contentWithoutRecords =
+        lastStableOffset < range.until() ? RangeContent.OPEN_TRANSACTION : RangeContent.NOTHING;
     return reader
         .source(Math.max(logStartOffset, range.from()), Math.min(lastStableOffset, range.until()))
         .completionTimeout(TIMEOUT)
         .runWith(ForeignStages.detachSink(Sink.headOption()), node.system())
-        .thenApply(record -> record.isPresent() ? Content.RECORDS : contentWithoutRecords);
+        .thenApply(record -> record.isPresent() ? RangeContent.RECORDS : contentWithoutRecords);
   }
 }

@@ -34,25 +34,13 @@ public final class GroupLagTracker {
   public record Range(String topic, int partition, long from, long until) {}
 
   /**
-   * What a range of offsets holds for a consumer. Transaction markers, aborted records and gaps
-   * left by compaction count as nothing.
-   */
-  public enum Content {
-    UNKNOWN,
-    RECORDS,
-    /** An open transaction blocks the range, and there is no record to consume before it. */
-    OPEN_TRANSACTION,
-    NOTHING
-  }
-
-  /**
    * How soon an unchanged offset in a compacted topic is checked for remaining records. Such a log
    * often ends with a gap, which would otherwise show as lag.
    */
   private static final long COMPACTED_CHECK_MS = 1_000;
 
   private final long stalledAfterMs;
-  private final Function<Range, Content> contentLookup;
+  private final Function<Range, RangeContent> contentLookup;
 
   /** Each group's detector for each of its partitions, by group ID. */
   private Map<String, Map<PartitionId, StallDetector>> detectors = Map.of();
@@ -64,7 +52,7 @@ public final class GroupLagTracker {
    * @param contentLookup finds out what a range holds. It is called only for groups that appear to
    *     be stuck
    */
-  public GroupLagTracker(long stalledAfterMs, Function<Range, Content> contentLookup) {
+  public GroupLagTracker(long stalledAfterMs, Function<Range, RangeContent> contentLookup) {
     this.stalledAfterMs = stalledAfterMs;
     this.contentLookup = contentLookup;
   }

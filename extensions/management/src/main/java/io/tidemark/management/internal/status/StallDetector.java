@@ -120,7 +120,7 @@ final class StallDetector {
       PartitionLag lag,
       long nowMs,
       long checkAfterMs,
-      BiFunction<Long, Long, GroupLagTracker.Content> contentLookup) {
+      BiFunction<Long, Long, RangeContent> contentLookup) {
     if (!isWaiting || lag.lag(mayHaveRecords(lag)) == 0) {
       restart(lag, nowMs);
       return 0;

@@ -2,8 +2,8 @@ package io.tidemark.management.internal.monitor;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
-import io.tidemark.management.internal.status.GroupLagTracker.Content;
 import io.tidemark.management.internal.status.GroupLagTracker.Range;
+import io.tidemark.management.internal.status.RangeContent;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -14,35 +14,35 @@ class RangeContentCacheTest {
   private final RangeContentCache cache = new RangeContentCache();
   private final List<Range> scans = new ArrayList<>();
 
-  private void assertLookUp(Content content, int scanCount) {
+  private void assertLookUp(RangeContent content, int scanCount) {
     assertEquals(content, cache.lookUp(RANGE, scans::add));
     assertEquals(scanCount, scans.size());
   }
 
   @Test
   void a_failed_scan_counts_as_records_only_until_another_scan_succeeds() {
-    assertLookUp(Content.UNKNOWN, 1);
+    assertLookUp(RangeContent.UNKNOWN, 1);
     cache.fail(RANGE);
-    assertLookUp(Content.RECORDS, 2);
-    assertLookUp(Content.RECORDS, 2);
+    assertLookUp(RangeContent.RECORDS, 2);
+    assertLookUp(RangeContent.RECORDS, 2);
 
-    cache.complete(RANGE, Content.NOTHING);
-    assertLookUp(Content.NOTHING, 2);
+    cache.complete(RANGE, RangeContent.NOTHING);
+    assertLookUp(RangeContent.NOTHING, 2);
   }
 
   @Test
   void a_range_is_scanned_again_after_an_open_transaction() {
-    assertLookUp(Content.UNKNOWN, 1);
-    cache.complete(RANGE, Content.OPEN_TRANSACTION);
+    assertLookUp(RangeContent.UNKNOWN, 1);
+    cache.complete(RANGE, RangeContent.OPEN_TRANSACTION);
 
-    assertLookUp(Content.OPEN_TRANSACTION, 1);
-    assertLookUp(Content.UNKNOWN, 2);
+    assertLookUp(RangeContent.OPEN_TRANSACTION, 1);
+    assertLookUp(RangeContent.UNKNOWN, 2);
   }
 
   @Test
   void a_scan_for_which_there_was_no_room_starts_with_the_next_lookup() {
     cache.lookUp(RANGE, _ -> false);
 
-    assertLookUp(Content.UNKNOWN, 1);
+    assertLookUp(RangeContent.UNKNOWN, 1);
   }
 }

@@ -12,8 +12,8 @@ import io.tidemark.management.internal.monitor.ClusterMonitor;
 import io.tidemark.management.internal.status.Figure;
 import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.GroupLag.State;
-import io.tidemark.management.internal.status.GroupLagTracker.Content;
 import io.tidemark.management.internal.status.NodeObservation.Contact;
+import io.tidemark.management.internal.status.RangeContent;
 import io.tidemark.management.internal.status.diagnosis.Problem.Kind;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -221,7 +221,7 @@ class GroupDiagnosisTest {
   @Test
   void transaction_markers_are_neither_lag_nor_missed_records() {
     cluster.committed = 499;
-    cluster.unread = Content.NOTHING;
+    cluster.unread = RangeContent.NOTHING;
     cluster.pollAt(0);
     assertPoll(90, Figure.of(0), State.UP_TO_DATE);
 
@@ -232,12 +232,12 @@ class GroupDiagnosisTest {
   @Test
   void a_record_after_offsets_without_records_gives_the_lag_that_a_restarted_node_computes() {
     cluster.committed = 490;
-    cluster.unread = Content.OPEN_TRANSACTION;
+    cluster.unread = RangeContent.OPEN_TRANSACTION;
     cluster.pollAt(0);
     assertPoll(90, Figure.of(10), State.BEHIND);
-    cluster.unread = Content.NOTHING;
+    cluster.unread = RangeContent.NOTHING;
     assertPoll(180, Figure.of(0), State.UP_TO_DATE);
-    cluster.unread = Content.RECORDS;
+    cluster.unread = RangeContent.RECORDS;
     assertPoll(270, Figure.of(0), State.UP_TO_DATE);
 
     cluster.highWatermark = 501;

@@ -21,6 +21,7 @@ import io.tidemark.management.internal.status.GroupLag;
 import io.tidemark.management.internal.status.GroupLagTracker;
 import io.tidemark.management.internal.status.NodeObservation;
 import io.tidemark.management.internal.status.NodeReport;
+import io.tidemark.management.internal.status.RangeContent;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -48,7 +49,7 @@ final class ReportedCluster {
   long sinceJoinMs;
   boolean coordinatorResponds = true;
   List<String> groupIds = List.of("billing");
-  GroupLagTracker.Content unread = GroupLagTracker.Content.RECORDS;
+  RangeContent unread = RangeContent.RECORDS;
 
   private final GroupLagTracker tracker = new GroupLagTracker(60_000, range -> unread);
   private final List<Voter> voters = new ArrayList<>();
