@@ -20,6 +20,7 @@ import io.tidemark.client.internal.consumer.ConsumerConfig;
 import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.client.internal.consumer.SubscribedTopics;
 import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
+import io.tidemark.client.internal.metrics.ClientMetrics;
 import io.tidemark.client.internal.producer.ProducerConfig;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
 import io.tidemark.client.internal.producer.SendQueue;
@@ -82,6 +83,8 @@ public final class TidemarkClient {
   private final ClientShutdown shutdown = new ClientShutdown();
   private final Cancellable shutdownTask;
   private final Runnable cancelLateShutdownTask;
+  private final ClientMetrics metrics;
+  private final Runnable removeFetchMemoryFromMetrics;
   private @Nullable CompletionStage<Done> stopped;
 
   private TidemarkClient(ActorSystem<?> system, ClusterNodes nodes, int frameBytes) {
@@ -104,6 +107,9 @@ public final class TidemarkClient {
             .addCancellableTask(
                 CoordinatedShutdown.PhaseServiceStop(), CLIENTS_NAME, shutdown::drain);
     this.cancelLateShutdownTask = LateShutdownTasks.get(system).add(shutdown::closeProducers);
+    this.metrics = ClientMetrics.get(system);
+    this.removeFetchMemoryFromMetrics =
+        metrics.fetchBuffers().add(fetchMemory::bufferedBytes, fetchMemory.limitBytes());
   }
 
   /**
@@ -194,6 +200,10 @@ public final class TidemarkClient {
   /** Returns the memory that all consumers of this client share. */
   FetchMemoryLimiter fetchMemory() {
     return fetchMemory;
+  }
+
+  ClientMetrics metrics() {
+    return metrics;
   }
 
   SubscribedTopics subscribedTopics() {
@@ -430,6 +440,7 @@ public final class TidemarkClient {
                     nodes.close();
                     shutdownTask.cancel();
                     cancelLateShutdownTask.run();
+                    removeFetchMemoryFromMetrics.run();
                   });
     }
     return pool.deliver(stopped.toCompletableFuture().copy());
