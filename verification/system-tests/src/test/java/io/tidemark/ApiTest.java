@@ -47,7 +47,9 @@ class ApiTest {
       ConsumerEvent.Lost ConsumerEvent.OutOfRange ConsumerEvent.Revoked ConsumerEvent.Truncated
       ConsumerRecord Header NewTopic
       PartitionEvent.CaughtUp PartitionEvent.PositionLost PartitionEvent.Received
-      ProducerMessage ProducerMessage.Result
+      ProducerMessage ProducerMessage.Message ProducerMessage.MultiMessage
+      ProducerMessage.MultiResult ProducerMessage.MultiResultPart ProducerMessage.PassThroughMessage
+      ProducerMessage.PassThroughResult ProducerMessage.Result
       ProducerRecord StartPosition.At StartPosition.Earliest StartPosition.Latest
       StartPosition.Since StartPosition.Uncommitted Subscription.Assignment Subscription.Topics
       TableChange TopicPartition TransactionResult.Aborted TransactionResult.Committed

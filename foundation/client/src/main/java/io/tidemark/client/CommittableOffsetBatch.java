@@ -85,6 +85,11 @@ public final class CommittableOffsetBatch implements Committable {
     }
   }
 
+  /** Returns the offsets that are not marked as processed yet, in the order of their emission. */
+  List<CommittableOffset> unprocessedOffsets() {
+    return unprocessed;
+  }
+
   /** Returns the number of offsets that were combined into this batch. */
   public int size() {
     return size;

@@ -2,11 +2,15 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.NotUsed;
+import akka.japi.Pair;
 import akka.stream.javadsl.Flow;
+import akka.stream.javadsl.FlowWithContext;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import io.tidemark.internal.dispatch.ForeignStages;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Provides stream stages that commit offsets in batches. See {@link Consumer} for an example.
@@ -44,5 +48,39 @@ public final class Committer {
    */
   public static Sink<CommittableOffset, CompletionStage<Done>> sink(CommitterSettings settings) {
     return flow(settings).toMat(ForeignStages.detachSink(Sink.ignore()), Keep.right());
+  }
+
+  /**
+   * Like {@link #batchFlow}, but for a stream that carries its offsets as context. The elements are
+   * dropped, and each committed batch is emitted as a context.
+   */
+  public static <E, C extends Committable>
+      FlowWithContext<E, C, NotUsed, CommittableOffsetBatch, NotUsed> flowWithOffsetContext(
+          CommitterSettings settings) {
+    return FlowWithContext.fromPairs(
+        Flow.<Pair<E, C>>create()
+            .mapConcat(pair -> offsetsOf(pair.second()))
+            .via(batchFlow(settings))
+            .map(batch -> Pair.create(NotUsed.getInstance(), batch)));
+  }
+
+  /** Like {@link #sink}, but for a stream that carries its offsets as context. */
+  public static <E, C extends Committable>
+      Sink<Pair<E, C>, CompletionStage<Done>> sinkWithOffsetContext(CommitterSettings settings) {
+    return Committer.<E, C>flowWithOffsetContext(settings)
+        .asFlow()
+        .toMat(ForeignStages.detachSink(Sink.ignore()), Keep.right());
+  }
+
+  /** Returns the single offsets of an offset or a batch, so that each is checked for a gap. */
+  static List<CommittableOffset> offsetsOf(@Nullable Committable committable) {
+    return switch (committable) {
+      case CommittableOffset offset -> List.of(offset);
+      case CommittableOffsetBatch batch -> batch.unprocessedOffsets();
+      case null, default ->
+          throw new IllegalArgumentException(
+              "cannot commit %s. Pass on the message's committableOffset(), or a CommittableOffsetBatch"
+                  .formatted(committable));
+    };
   }
 }

@@ -32,7 +32,7 @@ public final class PartitionOffset {
   synchronized void markOutputProduced() {
     if (hasOutput) {
       throw new IllegalStateException(
-          "produce was called twice for the message at %s. A transaction could end between its records, and lose the later ones. Pass all of them to one call of produce(List)"
+          "produce was called twice for the message at %s, or two envelopes have records for it. A transaction could end between its records, and lose the later ones. Pass all of them to one call of produce(List) or ProducerMessage.multi"
               .formatted(this));
     }
     hasOutput = true;

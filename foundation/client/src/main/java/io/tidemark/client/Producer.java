@@ -2,9 +2,12 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.NotUsed;
+import akka.japi.Pair;
 import akka.stream.javadsl.Flow;
+import akka.stream.javadsl.FlowWithContext;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
+import io.tidemark.client.ProducerMessage.Envelope;
 import io.tidemark.client.ProducerMessage.Result;
 import io.tidemark.client.internal.ClientShutdown;
 import io.tidemark.internal.dispatch.FailureCauses;
@@ -74,9 +77,7 @@ public final class Producer<K, V> {
    */
   public static <K, V> Sink<ProducerRecord<K, V>, CompletionStage<Done>> plainSink(
       ProducerSettings<K, V> settings) {
-    return Flow.<ProducerRecord<K, V>>create()
-        .map(record -> new ProducerMessage<>(record, NotUsed.getInstance()))
-        .via(flow(settings))
+    return sendFlow(settings, SendElements.records())
         .toMat(ForeignStages.detachSink(Sink.ignore()), Keep.right());
   }
 
@@ -87,13 +88,84 @@ public final class Producer<K, V> {
    */
   public static <K, V, P> Flow<ProducerMessage<K, V, P>, Result<K, V, P>, NotUsed> flow(
       ProducerSettings<K, V> settings) {
+    return sendFlow(settings, SendElements.messages());
+  }
+
+  /**
+   * Like {@link #flow(ProducerSettings)}, but for envelopes with any number of records. It emits
+   * one result per envelope, in the original order, after all of the envelope's records are
+   * acknowledged.
+   *
+   * <p>An envelope's records are not written atomically. If one fails and the supervision strategy
+   * resumes, the others are still written, and the envelope has no result.
+   *
+   * @param <P> type of the value that is passed through
+   */
+  public static <K, V, P>
+      Flow<Envelope<K, V, P>, ProducerMessage.Results<K, V, P>, NotUsed> flexiFlow(
+          ProducerSettings<K, V> settings) {
+    return sendFlow(settings, SendElements.envelopes());
+  }
+
+  /**
+   * Like {@link #flexiFlow}, but passes the stream's context through.
+   *
+   * @param <C> type of the context, such as an offset to commit
+   */
+  public static <K, V, C>
+      FlowWithContext<Envelope<K, V, NotUsed>, C, ProducerMessage.Results<K, V, C>, C, NotUsed>
+          flowWithContext(ProducerSettings<K, V> settings) {
+    return Producer.<K, V, C>flexiFlow(settings)
+        .asFlowWithContext(Envelope::withPassThrough, ProducerMessage.Results::passThrough);
+  }
+
+  /**
+   * Returns a sink that writes each envelope's records, and then commits the offset that the
+   * envelope passes through. An offset is committed only after the records of its envelope and of
+   * all earlier envelopes are acknowledged, so delivery is at-least-once. Offsets are checked and
+   * batched as by {@link Committer}.
+   *
+   * <p>The sink's stage completes when the stream has ended and all offsets are committed. It fails
+   * if a record or a commit fails, whatever the supervision strategy, because resuming would commit
+   * past a record that was not written.
+   *
+   * @param <I> type of the envelopes, which pass an offset or a batch of offsets through
+   */
+  public static <K, V, I extends Envelope<K, V, ? extends Committable>>
+      Sink<I, CompletionStage<Done>> committableSink(
+          ProducerSettings<K, V> producerSettings, CommitterSettings committerSettings) {
+    return sendFlow(producerSettings, SendElements.<K, V, I>committableEnvelopes())
+        .mapConcat(offsets -> offsets)
+        .via(Committer.flow(committerSettings))
+        .addAttributes(StageSupervision.NEVER_RESUME)
+        .toMat(ForeignStages.detachSink(Sink.ignore()), Keep.right());
+  }
+
+  /**
+   * Like {@link #committableSink}, but for a stream that carries its offsets as context.
+   *
+   * @param <I> type of the envelopes, whose own pass-through values are ignored
+   * @param <C> type of the context
+   */
+  public static <K, V, I extends Envelope<K, V, ?>, C extends Committable>
+      Sink<Pair<I, C>, CompletionStage<Done>> committableSinkWithOffsetContext(
+          ProducerSettings<K, V> producerSettings, CommitterSettings committerSettings) {
+    return Flow.<Pair<I, C>>create()
+        .<Envelope<K, V, C>>map(pair -> pair.first().withPassThrough(pair.second()))
+        .toMat(committableSink(producerSettings, committerSettings), Keep.right());
+  }
+
+  /** Returns a flow in which each stream has its own producer, which is closed with the stream. */
+  private static <K, V, I, O> Flow<I, O, NotUsed> sendFlow(
+      ProducerSettings<K, V> settings, SendElements<K, V, I, O> elements) {
     return Flow.fromGraph(
-        new SendStage<K, V, P>(
+        new SendStage<>(
             settings.validated().parallelism(),
             () -> {
               Producer<K, V> producer = create(settings);
               return new SendStage.Lease<>(producer.sender, producer::close);
-            }));
+            },
+            elements));
   }
 
   /**
@@ -104,8 +176,10 @@ public final class Producer<K, V> {
    */
   public <P> Flow<ProducerMessage<K, V, P>, Result<K, V, P>, NotUsed> flow() {
     return Flow.fromGraph(
-        new SendStage<K, V, P>(
-            settings.validated().parallelism(), () -> new SendStage.Lease<>(sender, () -> {})));
+        new SendStage<>(
+            settings.validated().parallelism(),
+            () -> new SendStage.Lease<>(sender, () -> {}),
+            SendElements.<K, V, P>messages()));
   }
 
   /**
@@ -180,7 +254,8 @@ public final class Producer<K, V> {
   /**
    * Rejects further records, and completes when all earlier records and transactions have succeeded
    * or failed. Calling this method again has no further effect. It is the producer's equivalent of
-   * {@code stop()}, and is named as in Kafka.
+   * {@code stop()}, and is named as in Kafka. For a try-with-resources statement, see {@link
+   * CloseableProducer}.
    */
   public CompletionStage<Done> close() {
     return transactionRunner == null

@@ -2,9 +2,12 @@ package io.tidemark.client;
 
 import io.tidemark.common.Header;
 import java.nio.ByteBuffer;
+import java.time.Instant;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,6 +36,8 @@ public record ProducerRecord<K, V>(
    * time.
    */
   public static final long SEND_TIME = -1;
+
+  private static final Instant MAX_TIME = Instant.ofEpochMilli(Long.MAX_VALUE);
 
   /**
    * Creates a record with a copy of the list of headers.
@@ -72,5 +77,44 @@ public record ProducerRecord<K, V>(
     List<Header> more = new ArrayList<>(headers);
     more.add(new Header(name, content));
     return new ProducerRecord<>(topic, partition, timestamp, key, value, more);
+  }
+
+  /** Returns the last header with this name, if there is one, with its own view of the value. */
+  public Optional<Header> lastHeader(String name) {
+    return RecordHeaders.last(headers, name);
+  }
+
+  /** Returns the {@link #timestamp} as an instant, or nothing for {@link #SEND_TIME}. */
+  public Optional<Instant> time() {
+    return timestamp == SEND_TIME ? Optional.empty() : Optional.of(Instant.ofEpochMilli(timestamp));
+  }
+
+  /**
+   * Returns a copy with this timestamp, rounded down to a millisecond.
+   *
+   * @throws IllegalArgumentException if the time is before 1970, or too late for a timestamp
+   */
+  public ProducerRecord<K, V> withTime(Instant time) {
+    // The last millisecond of 1969 would otherwise mean SEND_TIME.
+    if (time.isBefore(Instant.EPOCH) || time.isAfter(MAX_TIME)) {
+      throw new IllegalArgumentException(
+          "time = %s; allowed: %s to %s".formatted(time, Instant.EPOCH, MAX_TIME));
+    }
+    return new ProducerRecord<>(topic, partition, time.toEpochMilli(), key, value, headers);
+  }
+
+  /** Rejects null where it is passed, because a stream would otherwise fail far from the cause. */
+  static void requirePresent(@Nullable ProducerRecord<?, ?> record) {
+    if (record == null) {
+      throw new IllegalArgumentException(
+          "the record is null. To write nothing for a stream's message, use ProducerMessage.passThrough. To delete a key, send a record whose value is null");
+    }
+  }
+
+  /** Returns an unmodifiable copy, after checking that no record is null. */
+  static <K, V> List<ProducerRecord<K, V>> copyOfAll(Collection<ProducerRecord<K, V>> records) {
+    Objects.requireNonNull(records, "the list of records is null; pass an empty list instead");
+    records.forEach(ProducerRecord::requirePresent);
+    return List.copyOf(records);
   }
 }

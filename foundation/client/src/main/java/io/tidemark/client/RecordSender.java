@@ -174,6 +174,7 @@ final class RecordSender<K, V> {
   }
 
   private OutgoingRecord serialize(ProducerRecord<K, V> record, Object callback) {
+    ProducerRecord.requirePresent(record);
     String topic = record.topic();
     int partition = record.partition();
     if (record.headers().size() > RecordReader.MAX_HEADERS) {

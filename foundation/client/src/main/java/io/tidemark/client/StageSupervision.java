@@ -8,6 +8,10 @@ import akka.stream.Supervision;
  * Consults the supervision strategy that an application has given a producer or consumer stream.
  */
 final class StageSupervision {
+  /** Overrides the application's strategy in stages that would otherwise commit past lost work. */
+  static final Attributes NEVER_RESUME =
+      ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider());
+
   private StageSupervision() {}
 
   /** Returns whether the stream drops the failed element and continues, instead of failing. */

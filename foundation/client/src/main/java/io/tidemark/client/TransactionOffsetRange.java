@@ -38,7 +38,7 @@ final class TransactionOffsetRange {
       return null;
     }
     return new IllegalStateException(
-        "offset %s does not follow the one sent before it, so a commit would skip or repeat records. Send each message's offset once, in order. To filter a message out, use message.produce(List.of())"
+        "offset %s does not follow the one sent before it, so a commit would skip or repeat records. Send each message's offset once, in order. To filter a message out, use message.produce(List.of()) or ProducerMessage.passThrough"
             .formatted(outOfOrder));
   }
 

@@ -2,13 +2,14 @@ package io.tidemark.client;
 
 import akka.Done;
 import akka.NotUsed;
-import akka.stream.ActorAttributes;
+import akka.japi.Pair;
 import akka.stream.Materializer;
-import akka.stream.Supervision;
 import akka.stream.javadsl.Flow;
+import akka.stream.javadsl.FlowWithContext;
 import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
+import akka.stream.javadsl.SourceWithContext;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.record.RecordBatchBuilder;
@@ -64,6 +65,7 @@ public final class Transactional {
      * @throws IllegalStateException if records were already produced for this message
      */
     public <L, W> Envelope<L, W> produce(ProducerRecord<L, W> result) {
+      ProducerRecord.requirePresent(result);
       return produce(List.of(result));
     }
 
@@ -75,21 +77,46 @@ public final class Transactional {
      *     this message
      */
     public <L, W> Envelope<L, W> produce(List<ProducerRecord<L, W>> results) {
-      if (!results.isEmpty()) {
-        partitionOffset.markOutputProduced();
-      }
-      return new Envelope<>(List.copyOf(results), partitionOffset);
+      return envelopeOf(results, partitionOffset);
     }
   }
 
   /**
-   * The output for one consumed record, created with {@link Message#produce(List)}.
+   * The output for one consumed record, created with {@link Message#produce(List)}. It is also what
+   * {@link #flow} emits for each committed envelope.
    *
    * @param records the records to write, possibly none
    * @param partitionOffset the offset to commit in the same transaction
    */
-  public record Envelope<K, V>(
-      List<ProducerRecord<K, V>> records, PartitionOffset partitionOffset) {}
+  public record Envelope<K, V>(List<ProducerRecord<K, V>> records, PartitionOffset partitionOffset)
+      implements ProducerMessage.Envelope<K, V, PartitionOffset> {
+    /** Returns the {@link #partitionOffset}. */
+    @Override
+    public PartitionOffset passThrough() {
+      return partitionOffset;
+    }
+  }
+
+  /** Creates the envelope for an offset, and rejects a second one with records. */
+  private static <K, V> Envelope<K, V> envelopeOf(
+      List<ProducerRecord<K, V>> records, @Nullable PartitionOffset offset) {
+    if (offset == null) {
+      throw new IllegalArgumentException(
+          "the envelope has no offset to commit. Pass the message's partitionOffset() through");
+    }
+    List<ProducerRecord<K, V>> copy = ProducerRecord.copyOfAll(records);
+    if (!copy.isEmpty()) {
+      offset.markOutputProduced();
+    }
+    return new Envelope<>(copy, offset);
+  }
+
+  private static <K, V> Envelope<K, V> envelopeOf(
+      ProducerMessage.Envelope<K, V, PartitionOffset> message) {
+    return message instanceof Envelope<K, V> checked
+        ? checked
+        : envelopeOf(message.records(), message.passThrough());
+  }
 
   /**
    * Reads committed records as a member of a group. Fails when the group removes the member, or
@@ -118,15 +145,27 @@ public final class Transactional {
                         fetched.feed().transactionalOffsetOf(record, fetched.materialization()))));
   }
 
+  /** Like {@link #source}, but carries each record's offset as its context. */
+  public static <K, V>
+      SourceWithContext<ConsumerRecord<K, V>, PartitionOffset, Consumer.Control>
+          sourceWithOffsetContext(ConsumerSettings<K, V> settings, Subscription subscription) {
+    return source(settings, subscription)
+        .asSourceWithContext(Message::partitionOffset)
+        .map(Message::record);
+  }
+
   /**
    * Writes the envelopes in transactions, and emits each one after its commit. A transaction has
    * the envelopes of one {@code eos-commit-interval}, at most {@code parallelism}. It ends earlier
    * when its records fill a quarter of {@code buffer-memory}.
    *
    * @param transactionalId see {@link ProducerSettings#withTransactionalId}
+   * @param <I> type of the envelopes, from {@link Message#produce(List)} or from the methods of
+   *     {@link ProducerMessage}. An envelope without records still commits its offset
    */
-  public static <K, V> Flow<Envelope<K, V>, Envelope<K, V>, NotUsed> flow(
-      ProducerSettings<K, V> settings, String transactionalId) {
+  public static <K, V, I extends ProducerMessage.Envelope<K, V, PartitionOffset>>
+      Flow<I, Envelope<K, V>, NotUsed> flow(
+          ProducerSettings<K, V> settings, String transactionalId) {
     ProducerSettings<K, V> producerSettings =
         settings
             .withTransactionalId(transactionalId)
@@ -138,9 +177,10 @@ public final class Transactional {
               Producer<ByteBuffer, ByteBuffer> producer =
                   Producer.create(producerSettings.forBytes());
               CommitterRegistration registration = new CommitterRegistration();
-              return Flow.<Envelope<K, V>>create()
+              return Flow.<I>create()
                   .map(
-                      envelope -> {
+                      message -> {
+                        Envelope<K, V> envelope = envelopeOf(message);
                         registration.registerConsumerOf(envelope.partitionOffset().committable);
                         return Serialized.of(envelope, producerSettings);
                       })
@@ -154,8 +194,7 @@ public final class Transactional {
                   .mapConcat(committed -> committed)
                   .map(Serialized::envelope)
                   // Resuming would commit the offsets of records that were not written.
-                  .addAttributes(
-                      ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()))
+                  .addAttributes(StageSupervision.NEVER_RESUME)
                   .watchTermination(
                       (notUsed, ended) ->
                           ForeignStages.detach(ended)
@@ -170,9 +209,33 @@ public final class Transactional {
    * Returns a sink that writes the envelopes in transactions, like {@link #flow}. Its stage
    * completes when all envelopes are committed.
    */
-  public static <K, V> Sink<Envelope<K, V>, CompletionStage<Done>> sink(
-      ProducerSettings<K, V> settings, String transactionalId) {
-    return flow(settings, transactionalId)
+  public static <K, V, I extends ProducerMessage.Envelope<K, V, PartitionOffset>>
+      Sink<I, CompletionStage<Done>> sink(ProducerSettings<K, V> settings, String transactionalId) {
+    return Transactional.<K, V, I>flow(settings, transactionalId)
+        .toMat(ForeignStages.detachSink(Sink.ignore()), Keep.right());
+  }
+
+  /** Like {@link #flow}, but for the offsets that {@link #sourceWithOffsetContext} carries. */
+  public static <K, V>
+      FlowWithContext<
+              ProducerMessage.Envelope<K, V, NotUsed>,
+              PartitionOffset,
+              Envelope<K, V>,
+              PartitionOffset,
+              NotUsed>
+          flowWithOffsetContext(ProducerSettings<K, V> settings, String transactionalId) {
+    Flow<ProducerMessage.Envelope<K, V, PartitionOffset>, Envelope<K, V>, NotUsed> flow =
+        flow(settings, transactionalId);
+    return flow.asFlowWithContext(
+        ProducerMessage.Envelope::withPassThrough, Envelope::partitionOffset);
+  }
+
+  /** Like {@link #sink}, but for the offsets that {@link #sourceWithOffsetContext} carries. */
+  public static <K, V>
+      Sink<Pair<ProducerMessage.Envelope<K, V, NotUsed>, PartitionOffset>, CompletionStage<Done>>
+          sinkWithOffsetContext(ProducerSettings<K, V> settings, String transactionalId) {
+    return flowWithOffsetContext(settings, transactionalId)
+        .asFlow()
         .toMat(ForeignStages.detachSink(Sink.ignore()), Keep.right());
   }
 
