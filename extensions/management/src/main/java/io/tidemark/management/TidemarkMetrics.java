@@ -7,6 +7,7 @@ import io.micrometer.core.instrument.FunctionTimer;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
+import io.tidemark.client.internal.metrics.ClientMetrics;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FailoverHistory;
 import io.tidemark.cluster.internal.node.Node;
@@ -15,6 +16,7 @@ import io.tidemark.internal.memory.MemoryBudgetExtension;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.version.BuildVersion;
 import io.tidemark.management.internal.metrics.CertificateMeters;
+import io.tidemark.management.internal.metrics.ClientMeters;
 import io.tidemark.management.internal.metrics.CompactionMeters;
 import io.tidemark.management.internal.metrics.JournalMeters;
 import io.tidemark.management.internal.metrics.LagMeters;
@@ -90,6 +92,8 @@ public final class TidemarkMetrics implements MeterBinder {
     CertificateMeters.bind(registry, node);
     StorageMeters storage = new StorageMeters(registry, node.storage());
     meterUpdaters.add(snapshot -> storage.update());
+    ClientMeters clients = new ClientMeters(registry, ClientMetrics.get(node.system()));
+    meterUpdaters.add(snapshot -> clients.update());
   }
 
   /**

@@ -21,11 +21,15 @@ import io.tidemark.client.internal.core.producer.ProducerCoreSettings;
 import io.tidemark.client.internal.core.producer.ProducerEffect;
 import io.tidemark.client.internal.core.producer.ProducerEffect.CompletedRecords;
 import io.tidemark.client.internal.core.producer.SendQueueItem;
+import io.tidemark.client.internal.metrics.ClientMetrics;
+import io.tidemark.client.internal.metrics.LabelledCounters;
+import io.tidemark.client.internal.metrics.ProducerCounters;
 import io.tidemark.client.internal.producer.ProducerMemoryLimiter;
 import io.tidemark.client.internal.producer.SendQueue;
 import io.tidemark.client.internal.transport.ClusterNodes;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.PreciseTimer;
+import io.tidemark.internal.metrics.LatencyRecorder;
 import io.tidemark.internal.protocol.controller.ControllerRequest.InitProducerId;
 import io.tidemark.internal.protocol.replica.ProduceResponse;
 import io.tidemark.internal.text.EscapingLogger;
@@ -93,6 +97,8 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private final AtomicLong firstProducerId;
   private final SendQueue sendQueue;
   private final SendResultDispatcher results;
+  private final LabelledCounters.Lease<ProducerCounters> counters;
+  private final LatencyRecorder sendDurations;
   private final int clientMaxBatchBytes;
   private final Map<Long, CompletableFuture<Void>> pendingFlushes = new HashMap<>();
   private final long originNanos = System.nanoTime();
@@ -159,6 +165,9 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
     timers.startSingleTimer(new RefreshMetadata(), core.metadataMaxAge());
     // If missing topics have filled their shares of the buffer, a stream waits for this lookup.
     nodes.describe(topic, metadataAdapter);
+    ClientMetrics metrics = ClientMetrics.get(context.getSystem());
+    this.counters = metrics.producers().open(topic);
+    this.sendDurations = metrics.sendDurations();
   }
 
   /**
@@ -367,11 +376,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
           nodes.tellReplica(
               brokerAddresses.get(send.leaderId()),
               new ReplicaMessage.Ask(send.requestId(), send.request(), produceResponseAdapter));
-      case ProducerEffect.Succeeded success ->
-          reportResults(
-              success.records(),
-              i -> new Results.Written(topic, success.partition(), success.offset(i)),
-              null);
+      case ProducerEffect.Succeeded success -> reportSuccess(success);
       case ProducerEffect.Failed failure ->
           reportResults(failure.records(), i -> null, exceptionOf(failure));
       case ProducerEffect.RequestMetadata _ -> nodes.describe(topic, metadataAdapter);
@@ -383,6 +388,16 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
               requireNonNull(
                   pendingFlushes.remove(flushed.token()), "the core completes each flush once"));
     }
+  }
+
+  private void reportSuccess(ProducerEffect.Succeeded success) {
+    counters.counters().records().add(success.records().callbacks().size());
+    counters.counters().bytes().add(success.batchBytes());
+    sendDurations.record(now() - success.createdAt());
+    reportResults(
+        success.records(),
+        i -> new Results.Written(topic, success.partition(), success.offset(i)),
+        null);
   }
 
   private ProducerException exceptionOf(ProducerEffect.Failed failure) {
@@ -410,6 +425,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
    * only if this actor has failed, or the actor system has terminated without closing the producer.
    */
   private Behavior<Command> onPostStop(PostStop signal) {
+    counters.close();
     memory.close();
     String reason = "the actor system has terminated";
     executeAll(core.failPending(reason));

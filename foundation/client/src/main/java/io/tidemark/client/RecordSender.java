@@ -26,6 +26,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,8 @@ final class RecordSender<K, V> {
   private final ProducerMemoryLimiter memory;
   private final ProducerClock clock;
   private final AtomicLong firstProducerId = new AtomicLong(-1);
+  private final LongAdder errorCount;
+  private final Runnable removeBufferFromMetrics;
 
   /**
    * The queue through which the producer's stages are completed. Sharing it lets a flush complete
@@ -83,6 +86,9 @@ final class RecordSender<K, V> {
             settings.validated().bufferMemory(),
             // A transaction waits for all of its destinations, and may need the whole buffer.
             /* hasShares= */ settings.validated().transactionalId().isEmpty());
+    this.errorCount = client.metrics().producerErrors();
+    this.removeBufferFromMetrics =
+        client.metrics().producerBuffers().add(memory::usedBytes, memory.limit());
   }
 
   /**
@@ -127,7 +133,7 @@ final class RecordSender<K, V> {
                   writer.results().destinations().destinationOf(outgoing, /* canWait= */ false));
       return enqueue(record, outgoing, account, writer, transaction);
     } catch (RuntimeException e) {
-      return e;
+      return countRejection(e);
     }
   }
 
@@ -146,10 +152,11 @@ final class RecordSender<K, V> {
       outgoing = serialize(record, callback);
       writer = writerFor(record, transaction);
     } catch (RuntimeException e) {
-      return CompletableFuture.failedFuture(e);
+      return CompletableFuture.failedFuture(countRejection(e));
     }
     if (outgoing.bytes > memory.limit()) {
-      return CompletableFuture.failedFuture(reservationFailure(record, outgoing.bytes));
+      return CompletableFuture.failedFuture(
+          countRejection(reservationFailure(record, outgoing.bytes)));
     }
     CompletableFuture<Done> queued = new CompletableFuture<>();
     if (memory.tryReserveCommon(outgoing.bytes)) {
@@ -162,6 +169,11 @@ final class RecordSender<K, V> {
               account -> complete(queued, enqueue(record, outgoing, account, writer, transaction)));
     }
     return queued;
+  }
+
+  private RuntimeException countRejection(RuntimeException rejection) {
+    errorCount.increment();
+    return rejection;
   }
 
   private static void complete(
@@ -226,7 +238,7 @@ final class RecordSender<K, V> {
       TopicWriter writer,
       @Nullable OpenTransaction transaction) {
     if (account == BufferShares.NO_ROOM) {
-      return reservationFailure(record, outgoing.bytes);
+      return countRejection(reservationFailure(record, outgoing.bytes));
     }
     outgoing.setBufferAccount(account);
     try {
@@ -239,7 +251,7 @@ final class RecordSender<K, V> {
     } catch (RuntimeException e) {
       memory.credit(outgoing.completeAlone().charges());
       memory.release(outgoing.bytes);
-      return asProducerException(record, e);
+      return countRejection(asProducerException(record, e));
     }
   }
 
@@ -285,7 +297,7 @@ final class RecordSender<K, V> {
     SendQueue sendQueue = new SendQueue();
     SendResultDispatcher results =
         new SendResultDispatcher(
-            client.pool(), completionQueue, memory, new TopicDestinations(name));
+            client.pool(), completionQueue, memory, new TopicDestinations(name), errorCount);
     return new TopicWriter(
         sendQueue,
         results,
@@ -368,6 +380,7 @@ final class RecordSender<K, V> {
           .forEach(topic -> Uninterruptibly.tell(topic.actor(), new ProducerActor.Close()));
       topics.clear();
     }
+    removeBufferFromMetrics.run();
     return Done.getInstance();
   }
 }

@@ -10,6 +10,7 @@ import io.tidemark.internal.text.EscapingLogger;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -28,18 +29,21 @@ final class SendResultDispatcher {
   private final ElasticThreadPool.TaskQueue callbackQueue;
   private final ProducerMemoryLimiter memory;
   private final TopicDestinations destinations;
+  private final LongAdder errorCount;
   private volatile boolean hasCallbacks;
 
   SendResultDispatcher(
       ElasticThreadPool pool,
       ElasticThreadPool.TaskQueue completionQueue,
       ProducerMemoryLimiter memory,
-      TopicDestinations destinations) {
+      TopicDestinations destinations,
+      LongAdder errorCount) {
     this.pool = pool;
     this.completionQueue = completionQueue;
     this.callbackQueue = pool.newOrderedLane();
     this.memory = memory;
     this.destinations = destinations;
+    this.errorCount = errorCount;
   }
 
   TopicDestinations destinations() {
@@ -55,6 +59,9 @@ final class SendResultDispatcher {
       CompletedRecords records,
       IntFunction<@Nullable RecordMetadata> metadataAt,
       @Nullable Throwable failure) {
+    if (failure != null) {
+      errorCount.add(records.callbacks().size());
+    }
     memory.credit(records.charges());
     List<Runnable> batch = new ArrayList<>();
     boolean anyCallback = false;

@@ -255,6 +255,7 @@ public final class Transactional {
       try {
         return serialize(envelope, settings);
       } catch (SerializationException | ProducerException failure) {
+        settings.client().metrics().producerErrors().increment();
         return new Serialized<>(envelope, List.of(), 0, failure);
       }
     }

@@ -78,7 +78,7 @@ public final class ProducerMemoryLimiter {
     return limit;
   }
 
-  long usedBytes() {
+  public long usedBytes() {
     // In the other order, a reservation that is made and released between the two reads would count
     // only as released, and the buffer could look empty while it still has records.
     long releasedTotal = totals.get(RELEASED_INDEX);

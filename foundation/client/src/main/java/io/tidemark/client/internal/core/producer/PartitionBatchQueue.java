@@ -586,7 +586,7 @@ final class PartitionBatchQueue {
   private void completeWrittenBatches(List<ProducerEffect> effects) {
     while (!inFlight.isEmpty() && inFlight.peek().isWritten()) {
       OutgoingBatch batch = inFlight.poll();
-      effects.add(new Succeeded(batch.complete(), partition, batch.baseOffset()));
+      effects.add(succeed(batch, batch.baseOffset()));
       if (batch.attempts() == 1) {
         // The leader's response shows that it has read the whole batch. With several attempts,
         // another copy may still be in transit.
@@ -622,7 +622,12 @@ final class PartitionBatchQueue {
     inFlight.remove(batch);
     // This batch may have overtaken those that found no room.
     notSent.clear();
-    effects.add(new Succeeded(batch.complete(), partition, -1));
+    effects.add(succeed(batch, -1));
+  }
+
+  private Succeeded succeed(OutgoingBatch batch, long baseOffset) {
+    return new Succeeded(
+        batch.complete(), partition, baseOffset, batch.bytes().remaining(), batch.createdAt);
   }
 
   private void forgetRequestIds(OutgoingBatch batch) {

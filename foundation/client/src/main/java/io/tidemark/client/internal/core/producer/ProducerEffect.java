@@ -34,8 +34,11 @@ public sealed interface ProducerEffect {
    * Consecutive records that were written.
    *
    * @param baseOffset offset of the first record; −1 when unknown, as with acks=0
+   * @param batchBytes size of the records' batch, after compression
+   * @param createdAt when the core received the batch's first record
    */
-  record Succeeded(CompletedRecords records, int partition, long baseOffset)
+  record Succeeded(
+      CompletedRecords records, int partition, long baseOffset, int batchBytes, long createdAt)
       implements ProducerEffect {
     /** Returns the offset of the record at this index, or −1 if the offsets are unknown. */
     public long offset(int index) {
