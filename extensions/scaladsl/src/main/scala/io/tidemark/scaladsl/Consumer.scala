@@ -80,6 +80,7 @@ object Consumer {
  * full contract.
  */
 object Committer {
+  import akka.stream.scaladsl.FlowWithContext
 
   /** Returns a flow that commits the offsets that it receives. */
   def flow(settings: CommitterSettings): Flow[CommittableOffset, Done, NotUsed] = client.Committer.flow(settings).asScala
@@ -87,6 +88,16 @@ object Committer {
   /** Returns a sink that commits the offsets that it receives. */
   def sink(settings: CommitterSettings): Sink[CommittableOffset, Future[Done]] =
     client.Committer.sink(settings).asScala.mapMaterializedValue(_.future)
+
+  /** Returns a flow that commits the offsets in the stream's context, and emits each committed batch as a context. */
+  def flowWithOffsetContext[E](settings: CommitterSettings): FlowWithContext[E, Committable, NotUsed, CommittableOffsetBatch, NotUsed] =
+    client.Committer.flowWithOffsetContext[E, Committable](settings).asScala
+
+  /** Returns a sink that commits the offsets in the stream's context. */
+  def sinkWithOffsetContext[E](settings: CommitterSettings): Sink[(E, Committable), Future[Done]] =
+    client.Committer.sinkWithOffsetContext[E, Committable](settings).asScala
+      .contramap[(E, Committable)](it => akka.japi.Pair(it._1, it._2))
+      .mapMaterializedValue(_.future)
 }
 
 /**
@@ -94,6 +105,7 @@ object Committer {
  * `io.tidemark.client.Transactional` for the full contract.
  */
 object Transactional {
+  import akka.stream.scaladsl.{FlowWithContext, SourceWithContext}
 
   /**
    * Returns a source of records whose offsets are committed by `Transactional.flow` or
@@ -102,11 +114,36 @@ object Transactional {
   def source[K, V](settings: ConsumerSettings[K, V], subscription: Subscription): Source[Message[K, V], Consumer.Control] =
     Consumer.controlled(client.Transactional.source(settings, subscription))
 
+  /** Works like `source`, but carries each record's offset as the context. */
+  def sourceWithOffsetContext[K, V](
+      settings: ConsumerSettings[K, V],
+      subscription: Subscription): SourceWithContext[ConsumerRecord[K, V], PartitionOffset, Consumer.Control] =
+    source(settings, subscription).asSourceWithContext(_.partitionOffset).map(_.record)
+
   /** Returns a flow that writes records and commits the consumed offsets in the same transaction. */
-  def flow[K, V](settings: ProducerSettings[K, V], transactionalId: String): Flow[Envelope[K, V], Envelope[K, V], NotUsed] =
-    client.Transactional.flow(settings, transactionalId).asScala
+  def flow[K, V](
+      settings: ProducerSettings[K, V],
+      transactionalId: String): Flow[ProducerMessage.Envelope[K, V, PartitionOffset], Envelope[K, V], NotUsed] =
+    client.Transactional.flow[K, V, ProducerMessage.Envelope[K, V, PartitionOffset]](settings, transactionalId).asScala
 
   /** Works like `flow`, but ends the stream and materializes a future of its completion. */
-  def sink[K, V](settings: ProducerSettings[K, V], transactionalId: String): Sink[Envelope[K, V], Future[Done]] =
-    client.Transactional.sink(settings, transactionalId).asScala.mapMaterializedValue(_.future)
+  def sink[K, V](
+      settings: ProducerSettings[K, V],
+      transactionalId: String): Sink[ProducerMessage.Envelope[K, V, PartitionOffset], Future[Done]] =
+    client.Transactional
+      .sink[K, V, ProducerMessage.Envelope[K, V, PartitionOffset]](settings, transactionalId)
+      .asScala
+      .mapMaterializedValue(_.future)
+
+  /** Works like `flow`, but for the offsets that `sourceWithOffsetContext` carries. */
+  def flowWithOffsetContext[K, V](settings: ProducerSettings[K, V], transactionalId: String)
+      : FlowWithContext[ProducerMessage.Envelope[K, V, NotUsed], PartitionOffset, Envelope[K, V], PartitionOffset, NotUsed] =
+    client.Transactional.flowWithOffsetContext(settings, transactionalId).asScala
+
+  /** Works like `sink`, but for the offsets that `sourceWithOffsetContext` carries. */
+  def sinkWithOffsetContext[K, V](
+      settings: ProducerSettings[K, V],
+      transactionalId: String): Sink[(ProducerMessage.Envelope[K, V, NotUsed], PartitionOffset), Future[Done]] =
+    sink(settings, transactionalId)
+      .contramap[(ProducerMessage.Envelope[K, V, NotUsed], PartitionOffset)](it => it._1.withPassThrough[PartitionOffset](it._2))
 }

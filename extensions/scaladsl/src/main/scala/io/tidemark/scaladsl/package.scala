@@ -1,5 +1,6 @@
 package io.tidemark
 
+import akka.NotUsed
 import akka.actor.ClassicActorSystemProvider
 import io.tidemark.scaladsl.internal.Conversions._
 import java.time.Instant
@@ -103,10 +104,71 @@ package object scaladsl {
 
   type ProducerMessage[K, V, P] = client.ProducerMessage[K, V, P]
 
-  /** Combines a record with a value that `Producer.flow` passes through to the record's result. */
+  type Committable = client.Committable
+  type CommittableOffsetBatch = client.CommittableOffsetBatch
+  type PartitionOffset = client.PartitionOffset
+
+  /**
+   * Combines records with a value that a producer's flow passes through to their result. `apply`
+   * creates the input of `Producer.flow`. The other methods create envelopes, as in Alpakka Kafka.
+   */
   object ProducerMessage {
     def apply[K, V, P](record: ProducerRecord[K, V], passThrough: P): ProducerMessage[K, V, P] =
       new client.ProducerMessage(record, passThrough)
+
+    type Envelope[K, V, P] = client.ProducerMessage.Envelope[K, V, P]
+    type Message[K, V, P] = client.ProducerMessage.Message[K, V, P]
+    type MultiMessage[K, V, P] = client.ProducerMessage.MultiMessage[K, V, P]
+    type PassThroughMessage[K, V, P] = client.ProducerMessage.PassThroughMessage[K, V, P]
+    type Results[K, V, P] = client.ProducerMessage.Results[K, V, P]
+    type Result[K, V, P] = client.ProducerMessage.Result[K, V, P]
+    type MultiResult[K, V, P] = client.ProducerMessage.MultiResult[K, V, P]
+    type MultiResultPart[K, V] = client.ProducerMessage.MultiResultPart[K, V]
+    type PassThroughResult[K, V, P] = client.ProducerMessage.PassThroughResult[K, V, P]
+
+    /** Returns an envelope with one record. */
+    def single[K, V, P](record: ProducerRecord[K, V], passThrough: P): Envelope[K, V, P] = Message(record, passThrough)
+    def single[K, V](record: ProducerRecord[K, V]): Envelope[K, V, NotUsed] = Message[K, V, NotUsed](record, NotUsed)
+
+    /** Returns an envelope with any number of records. */
+    def multi[K, V, P](records: Seq[ProducerRecord[K, V]], passThrough: P): Envelope[K, V, P] = MultiMessage(records, passThrough)
+    def multi[K, V](records: Seq[ProducerRecord[K, V]]): Envelope[K, V, NotUsed] = MultiMessage[K, V, NotUsed](records, NotUsed)
+
+    /** Returns an envelope without records, whose offset is still committed. */
+    def passThrough[K, V, P](passThrough: P): Envelope[K, V, P] = PassThroughMessage[K, V, P](passThrough)
+    def passThrough[K, V](): Envelope[K, V, NotUsed] = PassThroughMessage[K, V, NotUsed](NotUsed)
+
+    object Message {
+      def apply[K, V, P](record: ProducerRecord[K, V], passThrough: P): Message[K, V, P] = new Message[K, V, P](record, passThrough)
+      def unapply[K, V, P](message: Message[K, V, P]): Some[(ProducerRecord[K, V], P)] = Some((message.record, message.passThrough))
+    }
+
+    object MultiMessage {
+      def apply[K, V, P](records: Seq[ProducerRecord[K, V]], passThrough: P): MultiMessage[K, V, P] =
+        new MultiMessage[K, V, P](records.asJava, passThrough)
+    }
+
+    object PassThroughMessage {
+      def apply[K, V, P](passThrough: P): PassThroughMessage[K, V, P] = new PassThroughMessage[K, V, P](passThrough)
+    }
+
+    object Result {
+      def unapply[K, V, P](result: Result[K, V, P]): Some[(RecordMetadata, Message[K, V, P])] =
+        Some((result.metadata, Message(result.message.record, result.passThrough)))
+    }
+
+    object MultiResult {
+      def unapply[K, V, P](result: MultiResult[K, V, P]): Some[(Seq[MultiResultPart[K, V]], P)] =
+        Some((result.parts.asScala.toSeq, result.passThrough))
+    }
+
+    object MultiResultPart {
+      def unapply[K, V](part: MultiResultPart[K, V]): Some[(RecordMetadata, ProducerRecord[K, V])] = Some((part.metadata, part.record))
+    }
+
+    object PassThroughResult {
+      def unapply[K, V, P](result: PassThroughResult[K, V, P]): Some[P] = Some(result.passThrough)
+    }
   }
 
   type NewTopic = client.NewTopic
