@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.Objects.requireNonNull;
+
 import akka.Done;
 import akka.NotUsed;
 import akka.actor.typed.ActorRef;
@@ -14,6 +16,7 @@ import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.supervision.ActorFailurePolicy;
 import io.tidemark.internal.text.EscapingLogger;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
@@ -123,6 +126,40 @@ public final class Consumer {
     return partitionFeeds(settings, subscription, CommitMode.NONE)
         .flatMapMerge(MAX_PARTITIONS, PartitionFeed::source)
         .via(new DeserializeStage<>(settings, (fetched, record) -> record));
+  }
+
+  /**
+   * Returns a source that reads all partitions of a topic from a position, and completes at the
+   * ends that the partitions had when the stream started. It uses no group. With the default
+   * isolation level, a partition ends before its first open transaction.
+   *
+   * <p>The stream fails if the topic does not exist, or if an end cannot be looked up within {@code
+   * tidemark.client.api-timeout}. Whatever {@code offset-reset} says, it also fails if records are
+   * deleted before it has read them.
+   */
+  public static <K, V> Source<ConsumerRecord<K, V>, NotUsed> replaySource(
+      ConsumerSettings<K, V> settings, String topic, StartPosition start) {
+    return new TopicReplay<>(settings)
+        .upToEnd(requireNonNull(topic, "topic"), requireNonNull(start, "start"));
+  }
+
+  /**
+   * Like {@link #replaySource(ConsumerSettings, String, StartPosition)}, for the given partitions,
+   * each from its own position.
+   */
+  public static <K, V> Source<ConsumerRecord<K, V>, NotUsed> replaySource(
+      ConsumerSettings<K, V> settings, Map<TopicPartition, ? extends StartPosition> starts) {
+    return new TopicReplay<>(settings).upToEnd(Map.copyOf(starts));
+  }
+
+  /**
+   * Like {@link #replaySource(ConsumerSettings, String, StartPosition)}, but continues with new
+   * records and never completes. Partitions that are added later are read from their first record.
+   */
+  public static <K, V> Source<ConsumerRecord<K, V>, NotUsed> followingSource(
+      ConsumerSettings<K, V> settings, String topic, StartPosition start) {
+    return new TopicReplay<>(settings)
+        .following(requireNonNull(topic, "topic"), requireNonNull(start, "start"));
   }
 
   /**

@@ -1,7 +1,9 @@
 package io.tidemark.client;
 
 import io.tidemark.common.Header;
+import java.time.Instant;
 import java.util.List;
+import java.util.Optional;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
@@ -46,6 +48,22 @@ public record ConsumerRecord<K, V>(
       @Nullable V value,
       List<Header> headers) {
     this(topic, partition, offset, nextOffset, leaderEpoch, timestamp, key, value, headers, null);
+  }
+
+  /** Returns the {@link #timestamp} as an instant. */
+  public Instant time() {
+    return Instant.ofEpochMilli(timestamp);
+  }
+
+  /**
+   * Returns the last header with this name, if there is one. Its value is a view of its own, so
+   * reading it does not affect other readers.
+   */
+  public Optional<Header> lastHeader(String name) {
+    return headers.reversed().stream()
+        .filter(header -> name.equals(header.key()))
+        .findFirst()
+        .map(it -> it.value() == null ? it : new Header(name, it.value().duplicate()));
   }
 
   /**

@@ -81,6 +81,9 @@ final class PartitionFeed {
   /** The skipped records of the latest run of {@link #source}; null before the first run. */
   private volatile @Nullable SkippedRecords skippedRecords;
 
+  /** The offset from which the records of a fetch are dropped. */
+  private volatile long offsetLimit = Long.MAX_VALUE;
+
   private final EmittedPosition emitted = new EmittedPosition();
   private final PositionResolver positions;
 
@@ -220,7 +223,13 @@ final class PartitionFeed {
    * Each materialization opens a reader of its own.
    */
   Source<Fetched, NotUsed> source() {
-    return source(reader -> CompletableFuture.completedFuture(Long.MAX_VALUE));
+    return sourceBefore(Long.MAX_VALUE);
+  }
+
+  /** Like {@link #source()}, but has only the records before this offset, and then completes. */
+  Source<Fetched, NotUsed> sourceBefore(long endOffset) {
+    offsetLimit = endOffset;
+    return source(reader -> CompletableFuture.completedFuture(endOffset));
   }
 
   /**
@@ -345,7 +354,7 @@ final class PartitionFeed {
                 partition.partition(),
                 response,
                 from.offset(),
-                next.offset())
+                Math.min(next.offset(), offsetLimit))
             .withGapHeaders(materialization.expectedOffset())
             .startingAt(positions.startTimeFilter());
     materialization.memoryShare().addResponse(next.offset() - 1, response.records().remaining());

@@ -1,0 +1,124 @@
+package io.tidemark.client;
+
+import akka.NotUsed;
+import akka.japi.Pair;
+import akka.stream.ActorAttributes;
+import akka.stream.Supervision;
+import akka.stream.javadsl.Source;
+import io.tidemark.client.ConsumerSettings.OffsetReset;
+import io.tidemark.client.PartitionFeed.Fetched;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.IntStream;
+
+/**
+ * Builds the sources that read a whole topic without a group, so that an application need not look
+ * up the partitions and their ends. They run one {@link PartitionFeed} for each partition.
+ *
+ * <p>Invariant: a replay knows the ends of all its partitions before it emits a record. It
+ * therefore never emits a record that was written in response to one of its own.
+ */
+final class TopicReplay<K, V> {
+  private static final int PARALLEL_LOOKUPS = 16;
+  private static final Duration NEW_PARTITIONS_INTERVAL = Duration.ofSeconds(2);
+
+  private final ConsumerSettings<K, V> settings;
+  private final TidemarkClient client;
+
+  TopicReplay(ConsumerSettings<K, V> settings) {
+    // After a reset to a topic that was created again, a replay might never reach its end.
+    this.settings = settings.withOffsetReset(OffsetReset.FAIL);
+    this.client = settings.client();
+  }
+
+  /** Reads all partitions of a topic up to their current ends. */
+  Source<ConsumerRecord<K, V>, NotUsed> upToEnd(String topic, StartPosition start) {
+    return upToEnd(
+        partitionCountOf(topic)
+            .mapConcat(count -> partitionsOf(topic, 0, count))
+            .map(partition -> Pair.create(partition, start)));
+  }
+
+  /** Reads these partitions up to their current ends. */
+  Source<ConsumerRecord<K, V>, NotUsed> upToEnd(Map<TopicPartition, StartPosition> starts) {
+    return upToEnd(
+        Source.from(starts.entrySet()).map(it -> Pair.create(it.getKey(), it.getValue())));
+  }
+
+  private Source<ConsumerRecord<K, V>, NotUsed> upToEnd(
+      Source<Pair<TopicPartition, StartPosition>, NotUsed> starts) {
+    return merge(
+        starts
+            .mapAsync(PARALLEL_LOOKUPS, start -> fetchesUpToEnd(start.first(), start.second()))
+            .grouped(Consumer.MAX_PARTITIONS)
+            .mapConcat(all -> all));
+  }
+
+  private CompletionStage<Source<Fetched, NotUsed>> fetchesUpToEnd(
+      TopicPartition partition, StartPosition start) {
+    return client
+        .reader(partition.topic(), partition.partition(), settings.validated().isolation())
+        .thenCompose(reader -> reader.latest().whenComplete((end, failure) -> reader.stop()))
+        .thenApply(end -> PartitionFeed.withoutGroup(settings, partition, start).sourceBefore(end));
+  }
+
+  /** Reads all partitions of a topic without an end, and later ones from their first record. */
+  Source<ConsumerRecord<K, V>, NotUsed> following(String topic, StartPosition start) {
+    return merge(
+        partitionCountOf(topic)
+            .flatMapConcat(
+                count ->
+                    Source.from(partitionsOf(topic, 0, count))
+                        .map(partition -> fetches(partition, start))
+                        .concat(
+                            addedPartitionsOf(topic, count)
+                                .map(added -> fetches(added, new StartPosition.Earliest())))));
+  }
+
+  private Source<Fetched, NotUsed> fetches(TopicPartition partition, StartPosition start) {
+    return PartitionFeed.withoutGroup(settings, partition, start).source();
+  }
+
+  private Source<TopicPartition, NotUsed> addedPartitionsOf(String topic, int initialCount) {
+    return Source.tick(NEW_PARTITIONS_INTERVAL, NEW_PARTITIONS_INTERVAL, topic)
+        .mapAsync(
+            1,
+            tick ->
+                client
+                    .describeTopic(topic)
+                    .thenApply(described -> described.partitions().size())
+                    // The feeds wait during an outage, and report a deleted topic.
+                    .exceptionally(failure -> initialCount))
+        .scan(initialCount, Math::max)
+        .sliding(2, 1)
+        .mapConcat(counts -> partitionsOf(topic, counts.getFirst(), counts.getLast()))
+        .mapMaterializedValue(ticks -> NotUsed.getInstance());
+  }
+
+  /** Emits the number of partitions, or fails at once if the topic does not exist. */
+  private Source<Integer, NotUsed> partitionCountOf(String topic) {
+    return Source.lazyCompletionStage(
+        () ->
+            client
+                .metadata()
+                // This waits until the metadata has a topic that another client has just created.
+                .hasPartition(topic, 0)
+                .thenCompose(exists -> client.describeTopic(topic))
+                .thenApply(described -> described.partitions().size()));
+  }
+
+  private static List<TopicPartition> partitionsOf(String topic, int from, int until) {
+    return IntStream.range(from, until).mapToObj(it -> new TopicPartition(topic, it)).toList();
+  }
+
+  private Source<ConsumerRecord<K, V>, NotUsed> merge(
+      Source<Source<Fetched, NotUsed>, NotUsed> partitions) {
+    return partitions
+        .flatMapMerge(Consumer.MAX_PARTITIONS, fetches -> fetches)
+        // A resuming supervision strategy would silently drop a partition whose lookup has failed.
+        .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()))
+        .via(new DeserializeStage<>(settings, (fetched, record) -> record));
+  }
+}
