@@ -3,13 +3,13 @@ package io.tidemark.client;
 import static java.util.concurrent.TimeUnit.SECONDS;
 
 import io.tidemark.client.internal.LoggerNames;
+import io.tidemark.client.internal.metrics.ConsumerCounters;
 import io.tidemark.common.Acks;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.text.EscapingLogger;
-import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -19,14 +19,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 
 /**
- * Handles the records that one consumer stream cannot deserialize, so that reading can continue. It
- * logs the failures, at most one per second. For a consumer with {@code bad-records = dead-letter},
- * it also copies the records to the dead-letter topic. This class is not thread-safe.
+ * Handles the records that one consumer stream cannot deserialize or process, so that reading can
+ * continue. It logs the failures, at most one per second. For a consumer with {@code bad-records =
+ * dead-letter}, it also copies the records to the dead-letter topic. This class is thread-safe.
  */
 final class BadRecordHandler {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
@@ -54,8 +56,25 @@ final class BadRecordHandler {
     this.settings = settings;
   }
 
-  void logSkipped(SerializationException failure) {
-    logRateLimited("Skipped a record", failure);
+  /**
+   * Returns whether a bad record is copied rather than skipped. The copy of a record from the
+   * dead-letter topic itself would be read and copied again and again, until the disk is full.
+   */
+  boolean needsDeadLetter(ConsumerRecord<?, ?> record) {
+    return settings.badRecords() == ConsumerSettings.BadRecords.DEAD_LETTER
+        && !record.topic().equals(settings.validated().deadLetterTopic());
+  }
+
+  /** Logs and counts a record that is dropped without a dead letter. */
+  void skip(ConsumerRecord<?, ?> record, String reason) {
+    logRateLimited("Skipped a record", reason);
+    count(record, ConsumerCounters::skipped);
+  }
+
+  private void count(ConsumerRecord<?, ?> record, Function<ConsumerCounters, LongAdder> counter) {
+    var lease = settings.openCounters(record.topic());
+    counter.apply(lease.counters()).increment();
+    lease.close();
   }
 
   /**
@@ -64,16 +83,21 @@ final class BadRecordHandler {
    * too large.
    */
   CompletionStage<RecordMetadata> sendToDeadLetterTopic(
-      ConsumerRecord<ByteBuffer, ByteBuffer> record, SerializationException failure) {
+      ConsumerRecord<ByteBuffer, ByteBuffer> record, String reason) {
     logRateLimited(
-        "Sending a record to dead-letter topic " + settings.validated().deadLetterTopic(), failure);
+        "Sending a record to dead-letter topic " + settings.validated().deadLetterTopic(), reason);
     List<Header> headers = new ArrayList<>(record.headers());
     headers.add(header("tidemark.topic", record.topic()));
     headers.add(header("tidemark.partition", record.partition()));
     headers.add(header("tidemark.offset", record.offset()));
     headers.add(header("tidemark.timestamp", record.timestamp()));
-    headers.add(header("tidemark.failure", reasonOf(failure)));
-    return sendFirstThatFits(toDeadLetter(record, headers), toDeadLetter(record, record.headers()));
+    headers.add(header("tidemark.failure", shorten(reason)));
+    return sendFirstThatFits(toDeadLetter(record, headers), toDeadLetter(record, record.headers()))
+        .thenApply(
+            stored -> {
+              count(record, ConsumerCounters::deadLetters);
+              return stored;
+            });
   }
 
   /**
@@ -142,8 +166,7 @@ final class BadRecordHandler {
         && cause.error() == ErrorCode.MESSAGE_TOO_LARGE;
   }
 
-  private static String reasonOf(SerializationException failure) {
-    String reason = String.valueOf(failure.getMessage());
+  private static String shorten(String reason) {
     return reason.substring(0, Math.min(reason.length(), MAX_REASON_LENGTH));
   }
 
@@ -151,7 +174,7 @@ final class BadRecordHandler {
     return new Header(name, StandardCharsets.UTF_8.encode(value.toString()));
   }
 
-  private void logRateLimited(String action, SerializationException failure) {
+  private synchronized void logRateLimited(String action, String reason) {
     long now = System.nanoTime();
     if (now - lastLoggedAtNanos < LOG_INTERVAL_NANOS) {
       suppressedCount++;
@@ -161,7 +184,7 @@ final class BadRecordHandler {
         suppressedCount == 0
             ? ""
             : "; " + suppressedCount + " similar failures since the last message";
-    LOG.warn("{}: {}{}", action, reasonOf(failure), suppressedNote);
+    LOG.warn("{}: {}{}", action, shorten(reason), suppressedNote);
     lastLoggedAtNanos = now;
     suppressedCount = 0;
   }

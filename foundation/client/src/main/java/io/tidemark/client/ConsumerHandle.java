@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import akka.Done;
 import io.tidemark.client.internal.consumer.ActiveCommitterCount;
+import io.tidemark.client.internal.metrics.ClientMetrics;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.group.CommittedOffset;
 import io.tidemark.internal.protocol.group.GroupRequest;
@@ -10,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -60,7 +62,17 @@ record ConsumerHandle(
   private static final long TIMEOUT_MARGIN_MS = 5_000;
 
   CompletionStage<Done> commit(List<CommittedOffset> offsets) {
-    return sendToConsumer(result -> consumer.commit(offsets, result));
+    ClientMetrics metrics = settings.client().metrics();
+    long startNanos = System.nanoTime();
+    return sendToConsumer(
+        result -> consumer.commit(offsets, result),
+        (done, failure) -> {
+          if (failure == null) {
+            metrics.commitDurations().record(System.nanoTime() - startNanos);
+          } else {
+            metrics.consumerErrors().increment();
+          }
+        });
   }
 
   /**
@@ -68,7 +80,8 @@ record ConsumerHandle(
    * being read.
    */
   CompletionStage<Done> rewind(BooleanSupplier isStopped, CommittedOffset offset) {
-    return sendToConsumer(result -> consumer.rewind(isStopped, offset, result));
+    return sendToConsumer(
+        result -> consumer.rewind(isStopped, offset, result), (done, failure) -> {});
   }
 
   /**
@@ -76,8 +89,10 @@ record ConsumerHandle(
    * or does not respond in time.
    */
   private CompletionStage<Done> sendToConsumer(
-      java.util.function.Consumer<CompletableFuture<Done>> send) {
+      java.util.function.Consumer<CompletableFuture<Done>> send,
+      BiConsumer<Done, @Nullable Throwable> observer) {
     CompletableFuture<Done> result = new CompletableFuture<>();
+    result.whenComplete(observer);
     if (!terminated.isDone()) {
       send.accept(result);
     }

@@ -3,6 +3,9 @@ package io.tidemark.client;
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigValueFactory;
 import io.tidemark.client.internal.consumer.ConsumerConfig;
+import io.tidemark.client.internal.metrics.ClientMetrics.ConsumerLabels;
+import io.tidemark.client.internal.metrics.ConsumerCounters;
+import io.tidemark.client.internal.metrics.LabelledCounters.Lease;
 import io.tidemark.common.IsolationLevel;
 import io.tidemark.serialization.Deserializer;
 import java.time.Duration;
@@ -172,7 +175,8 @@ public final class ConsumerSettings<K, V> {
   /**
    * Writes records that cannot be deserialized unchanged to this topic. The headers {@code
    * tidemark.topic}, {@code .partition}, {@code .offset} and {@code .failure} contain their origin
-   * and the reason. The stream continues after the record is written.
+   * and the reason. The stream continues after the record is written. {@link DeadLetters} writes
+   * the records that your own code cannot process to the same topic.
    *
    * @param topic must exist
    */
@@ -249,6 +253,11 @@ public final class ConsumerSettings<K, V> {
   /** Returns the values of these settings, which have been checked. */
   ConsumerConfig validated() {
     return validated;
+  }
+
+  /** Returns a lease on the metrics of this group in a topic. */
+  Lease<ConsumerCounters> openCounters(String topic) {
+    return client.metrics().consumers().open(new ConsumerLabels(validated.groupId(), topic));
   }
 
   TidemarkClient client() {

@@ -16,6 +16,7 @@ import io.tidemark.serialization.SerializationException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -104,6 +105,11 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
     /** What reading the next record has thrown while the records before it were being listed. */
     private @Nullable RuntimeException deferredFailure;
 
+    /** The records of the latest fetch that have been passed on, but are not in the metrics yet. */
+    private int uncountedRecords;
+
+    private @Nullable LongAdder recordCounter;
+
     Logic(Attributes attributes) {
       super(DeserializeStage.this.shape());
       this.attributes = attributes;
@@ -114,6 +120,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
             @Override
             public void onPush() {
               fetched = grab(in);
+              recordCounter = fetched.materialization().counters().records();
               fetched.records().chargeTo(openedBatch);
               releaseIfFinished();
               emitNext();
@@ -159,6 +166,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
         fetched.records().skip();
         releaseIfFinished();
         if (feed.tryMarkEmitted(record)) {
+          uncountedRecords++;
           push(out, elements.create(fetch, record, listReader));
           reportFinishedFetch();
           if (fetched == null && isClosed(in)) {
@@ -209,6 +217,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
         deferredFailure = failure;
       }
       if (fetch.feed().tryMarkEmitted(records.getLast())) {
+        uncountedRecords += records.size() - 1;
         return records;
       }
       discardFetch();
@@ -225,7 +234,15 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
       }
     }
 
+    private void countRecords() {
+      if (recordCounter != null) {
+        recordCounter.add(uncountedRecords);
+        uncountedRecords = 0;
+      }
+    }
+
     private void discardFetch() {
+      countRecords();
       fetched = null;
       finishing = null;
       deferredFailure = null;
@@ -234,6 +251,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
 
     private void reportFinishedFetch() {
       if (finishing != null) {
+        countRecords();
         finishing.feed().markFinished(finishing);
         finishing = null;
       }
@@ -259,17 +277,16 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
         discardFetch();
         return true;
       }
-      // The copy of a record from the dead-letter topic itself would be read and copied again and
-      // again, until the disk is full.
-      if (settings.badRecords() != BadRecords.DEAD_LETTER
-          || record.topic().equals(settings.validated().deadLetterTopic())) {
-        badRecords.logSkipped(failure);
+      uncountedRecords++;
+      String reason = String.valueOf(failure.getMessage());
+      if (!badRecords.needsDeadLetter(record)) {
+        badRecords.skip(record, reason);
         fetch.feed().markSkipped(record, fetch.materialization());
         return true;
       }
       awaitsDeadLetter = true;
       badRecords
-          .sendToDeadLetterTopic(record, failure)
+          .sendToDeadLetterTopic(record, reason)
           .whenComplete(
               (done, sendFailure) ->
                   inStage.invoke(() -> handleDeadLetterResult(fetch, record, sendFailure)));
@@ -289,6 +306,7 @@ final class DeserializeStage<K, V, T> extends GraphStage<FlowShape<Fetched, T>> 
 
     @Override
     public void postStop() {
+      countRecords();
       openedBatch.release();
       badRecords.close();
     }

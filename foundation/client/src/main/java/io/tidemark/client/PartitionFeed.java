@@ -14,6 +14,7 @@ import io.tidemark.client.internal.consumer.FetchMemoryLimiter;
 import io.tidemark.client.internal.consumer.OffsetGapDetector;
 import io.tidemark.client.internal.consumer.SkippedRecords;
 import io.tidemark.client.internal.core.consumer.FetchWait;
+import io.tidemark.client.internal.metrics.ConsumerCounters;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.protocol.PartitionId;
@@ -62,11 +63,12 @@ final class PartitionFeed {
       FetchMemoryLimiter.Share memoryShare,
       OffsetGapDetector gapDetector,
       SkippedRecords skippedRecords,
-      AtomicLong expectedOffset) {
-    static Materialization of(FetchMemoryLimiter.Share memoryShare) {
+      AtomicLong expectedOffset,
+      ConsumerCounters counters) {
+    static Materialization of(FetchMemoryLimiter.Share memoryShare, ConsumerCounters counters) {
       OffsetGapDetector gapDetector = new OffsetGapDetector();
       return new Materialization(
-          memoryShare, gapDetector, new SkippedRecords(gapDetector), new AtomicLong(-1));
+          memoryShare, gapDetector, new SkippedRecords(gapDetector), new AtomicLong(-1), counters);
     }
   }
 
@@ -262,7 +264,9 @@ final class PartitionFeed {
   }
 
   private Source<Fetched, NotUsed> fetchSource(PartitionReader reader, CompletionStage<Long> end) {
-    Materialization materialization = Materialization.of(client.fetchMemory().openShare());
+    var metrics = settings.openCounters(partition.topic());
+    Materialization materialization =
+        Materialization.of(client.fetchMemory().openShare(), metrics.counters());
     skippedRecords = materialization.skippedRecords();
     return Source.completionStage(positions.resolveStart(reader))
         .flatMapConcat(
@@ -279,6 +283,7 @@ final class PartitionFeed {
                   .whenComplete(
                       (ok, failure) -> {
                         materialization.memoryShare().close();
+                        metrics.close();
                         reader.stop();
                       });
               return notUsed();
@@ -357,6 +362,7 @@ final class PartitionFeed {
                 Math.min(next.offset(), offsetLimit))
             .withGapHeaders(materialization.expectedOffset())
             .startingAt(positions.startTimeFilter());
+    materialization.counters().bytes().add(response.records().remaining());
     materialization.memoryShare().addResponse(next.offset() - 1, response.records().remaining());
     return Pair.create(next, Optional.of(new Fetched(this, records, next, materialization)));
   }

@@ -303,6 +303,18 @@ public final class PartitionReader {
             });
   }
 
+  /** Reads the record at an offset. The result is empty if compaction has removed the record. */
+  CompletionStage<Optional<ConsumerRecord<ByteBuffer, ByteBuffer>>> readRecord(long offset) {
+    return fetch(new ReadPosition(offset, -1), PROBE_BYTES, FetchWait.BRIEF, timeout)
+        .thenApply(
+            result -> {
+              var records =
+                  new FetchedRecords(
+                      topic, result.topicId(), partition, result.response(), offset, offset + 1);
+              return records.hasNext() ? Optional.of(records.next()) : Optional.empty();
+            });
+  }
+
   /** Fails like {@link #fetch(ReadPosition, int, FetchWait)} if the position is not in the log. */
   CompletionStage<Done> checkPosition(long offset, int lastEpoch) {
     return fetch(new ReadPosition(offset, lastEpoch), PROBE_BYTES, FetchWait.NONE, timeout)

@@ -59,7 +59,9 @@ class DeserializeStageTest {
       var settings = settings(kit);
       FetchMemoryLimiter memory = new FetchMemoryLimiter(1 << 20);
       PartitionFeed feed = feed(settings);
-      var run = PartitionFeed.Materialization.of(memory.openShare());
+      var run =
+          PartitionFeed.Materialization.of(
+              memory.openShare(), settings.openCounters("orders").counters());
       var counted =
           Source.range(1, 500)
               .map(
@@ -95,7 +97,8 @@ class DeserializeStageTest {
                       feed,
                       fetched,
                       new ReadPosition(1_000, EPOCH),
-                      PartitionFeed.Materialization.of(memory.openShare())))
+                      PartitionFeed.Materialization.of(
+                          memory.openShare(), settings.openCounters("orders").counters())))
               .via(new DeserializeStage<>(settings, (from, record) -> record.offset()))
               .runWith(Sink.queue(), kit.system());
       long last = get(emitted.pull()).orElseThrow();

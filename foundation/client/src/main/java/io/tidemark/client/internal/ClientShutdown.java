@@ -63,6 +63,11 @@ public final class ClientShutdown {
     }
   }
 
+  /** Returns whether the consumers have been told to end. */
+  public boolean hasBegun() {
+    return hasBegun;
+  }
+
   public void removeProducer(OpenProducer producer) {
     producers.remove(producer);
   }
