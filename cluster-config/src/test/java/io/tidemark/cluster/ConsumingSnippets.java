@@ -2,8 +2,10 @@ package io.tidemark.cluster;
 
 import akka.Done;
 import akka.actor.typed.ActorSystem;
+import akka.japi.Pair;
 import akka.stream.RestartSettings;
 import akka.stream.javadsl.Sink;
+import akka.stream.javadsl.Source;
 import io.tidemark.client.CommittableOffset;
 import io.tidemark.client.Committer;
 import io.tidemark.client.CommitterSettings;
@@ -13,6 +15,8 @@ import io.tidemark.client.ConsumerEvent;
 import io.tidemark.client.ConsumerRecord;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.ConsumerSettings.OffsetReset;
+import io.tidemark.client.DeadLetters;
+import io.tidemark.client.StartPosition;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.client.TopicPartition;
@@ -23,7 +27,6 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.stream.IntStream;
 import org.slf4j.Logger;
 
 /** The code of docs/how-to/consuming.md; {@link DocSnippetsTest} holds the two together. */
@@ -96,6 +99,23 @@ final class ConsumingSnippets {
             Sink.foreach(record -> log.info("{}: {}", record.offset(), record.value())), system);
   }
 
+  CompletionStage<Integer> cupsOfTheLastHour(ConsumerSettings<String, Order> settings) {
+    StartPosition start = new StartPosition.Since(Instant.now().minus(Duration.ofHours(1)));
+    return Consumer.replaySource(settings, "orders", start)
+        .runFold(0, (cups, record) -> cups + record.value().cups(), system);
+  }
+
+  Source<Done, Consumer.Control> withDeadLetters(ConsumerSettings<String, Order> settings) {
+    int parallelism = 8;
+    int attempts = 5;
+    Duration backoff = Duration.ofMillis(200);
+    return Consumer.sourceWithOffsetContext(settings, Subscriptions.topics("orders"))
+        .via(DeadLetters.flowWithContext(settings, parallelism, attempts, backoff, this::bill))
+        .asSource()
+        .map(Pair::second)
+        .via(Committer.flow(CommitterSettings.create(tidemark)));
+  }
+
   ConsumerSettings<String, Order> keepingBadRecords(ConsumerSettings<String, Order> settings) {
     return settings.withDeadLetterTopic("orders-dead");
   }
@@ -103,12 +123,8 @@ final class ConsumingSnippets {
   static Map<String, Long> counting(
       ConsumerSettings<String, Order> settings, ActorSystem<?> system) {
     Map<String, Long> counts = new ConcurrentHashMap<>();
-    TopicPartition[] partitions =
-        IntStream.range(0, 3)
-            .mapToObj(i -> new TopicPartition("orders", i))
-            .toArray(TopicPartition[]::new);
     var skipping = settings.withBadRecords(ConsumerSettings.BadRecords.SKIP);
-    Consumer.plainSource(skipping, Subscriptions.assignmentFromEarliest(partitions))
+    Consumer.followingSource(skipping, "orders", new StartPosition.Earliest())
         .filter(record -> record.key() != null)
         .runForeach(record -> counts.merge(record.key(), 1L, Long::sum), system)
         .exceptionally(

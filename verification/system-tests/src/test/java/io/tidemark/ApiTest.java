@@ -52,6 +52,7 @@ class ApiTest {
       ProducerMessage.PassThroughResult ProducerMessage.Result
       ProducerRecord StartPosition.At StartPosition.Earliest StartPosition.Latest
       StartPosition.Since StartPosition.Uncommitted Subscription.Assignment Subscription.Topics
+      Subscription.TopicPattern
       TableChange TopicPartition TransactionResult.Aborted TransactionResult.Committed
       TransactionResult.Unknown Transactional.Envelope Transactional.Message Versioned
       """;

@@ -9,6 +9,7 @@ import akka.japi.Pair;
 import akka.stream.BoundedSourceQueue;
 import akka.stream.RestartSettings;
 import akka.stream.javadsl.Source;
+import akka.stream.javadsl.SourceWithContext;
 import io.tidemark.client.ConsumerSetup.CommitMode;
 import io.tidemark.client.internal.LoggerNames;
 import io.tidemark.client.internal.consumer.ConsumerRestarts;
@@ -176,6 +177,20 @@ public final class Consumer {
   }
 
   /**
+   * Like {@link #committableSource}, but carries each record's offset as the context, so that the
+   * stream's operators see only the record.
+   *
+   * @throws IllegalArgumentException if the settings have no group ID
+   */
+  public static <K, V>
+      SourceWithContext<ConsumerRecord<K, V>, CommittableOffset, Control> sourceWithOffsetContext(
+          ConsumerSettings<K, V> settings, Subscription subscription) {
+    return committableSource(settings, subscription)
+        .asSourceWithContext(CommittableMessage::committableOffset)
+        .map(CommittableMessage::record);
+  }
+
+  /**
    * Emits a separate source for each partition that is assigned to this consumer. Such a source
    * completes when its partition moves to another member. Run every emitted source, because no
    * other member reads that partition. Running a source again resumes after the last commit.
@@ -251,8 +266,7 @@ public final class Consumer {
   static Source<PartitionFeed, Control> partitionFeeds(
       ConsumerSettings<?, ?> settings, Subscription subscription, CommitMode commitMode) {
     boolean hasNoGroup = settings.validated().groupId().isEmpty();
-    if (hasNoGroup
-        && (commitMode != CommitMode.NONE || subscription instanceof Subscription.Topics)) {
+    if (hasNoGroup && ConsumerSetup.usesGroup(subscription, commitMode)) {
       throw new IllegalArgumentException(
           "the consumer has no group id, which commits and subscriptions to topics need; set"
               + " tidemark.consumer.group-id, or call withGroupId");
@@ -293,7 +307,7 @@ public final class Consumer {
     streamEnd.whenComplete(
         (done, failure) ->
             actor.thenAccept(ref -> ref.tell(new ConsumerActor.StreamEnded(failure))));
-    if (commitMode != CommitMode.NONE || subscription instanceof Subscription.Topics) {
+    if (ConsumerSetup.usesGroup(subscription, commitMode)) {
       actor.thenAccept(
           ref ->
               settings

@@ -22,6 +22,7 @@ import io.tidemark.client.internal.core.consumer.GroupMemberCore;
 import io.tidemark.client.internal.core.consumer.GroupMemberEffect;
 import io.tidemark.client.internal.core.consumer.GroupMemberSettings;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.protocol.group.CommittedOffset;
@@ -109,6 +110,13 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
 
   private record KeepOffsets() implements Command {}
 
+  private record LookUpPattern(TopicPatternLookup lookup) implements Command {}
+
+  private record PatternLookedUp(TopicPatternLookup lookup, TopicPatternLookup.Result result)
+      implements Command, DeadLetterSuppression {}
+
+  private record PatternLookupFailed(Throwable failure) implements Command, DeadLetterSuppression {}
+
   /**
    * The application's listener has finished with an event.
    *
@@ -154,6 +162,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   private static final Duration KEEP_OFFSETS_INTERVAL = Duration.ofSeconds(20);
 
   private final ConsumerSetup setup;
+  private final TimerScheduler<Command> timers;
   private final GroupMemberCore member;
   private final Executor listenerExecutor;
   private final TopicDiscovery topicDiscovery;
@@ -202,6 +211,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
     super(context);
     context.setLoggerName(ConsumerActor.class);
     this.setup = setup;
+    this.timers = timers;
     ConsumerSettings<?, ?> settings = setup.settings();
     this.groupId = settings.validated().groupId();
     this.listenerExecutor = settings.client().pool().newOrderedLane();
@@ -213,11 +223,19 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             ? List.copyOf(subscribed.topics())
             : List.of();
     this.topicDiscovery = new TopicDiscovery(topics);
-    this.initialOffsets = new InitialGroupOffsets(settings, topics);
+    if (setup.subscription() instanceof Subscription.TopicPattern(String pattern)) {
+      this.initialOffsets = InitialGroupOffsets.ofPattern(settings, awaitsCommits);
+      context
+          .getSelf()
+          .tell(new LookUpPattern(new TopicPatternLookup(settings, pattern, initialOffsets)));
+    } else {
+      this.initialOffsets = new InitialGroupOffsets(settings, topics);
+    }
+    boolean isMember = !(setup.subscription() instanceof Subscription.Assignment);
     GroupMemberSettings memberSettings =
         new GroupMemberSettings(
             groupId,
-            topics.isEmpty() ? "" : settings.client().newInstanceId().toString(),
+            isMember ? settings.client().newInstanceId().toString() : "",
             topics,
             settings.validated().heartbeatIntervalMs(),
             settings.validated().sessionTimeoutMs(),
@@ -228,11 +246,11 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
             ? GroupMemberCore.transactional(memberSettings)
             : new GroupMemberCore(memberSettings);
     this.feeds = new ConsumerFeeds(setup, initialOffsets, this::createHandle);
-    this.isGroupUsed = setup.commitMode() != CommitMode.NONE || !topics.isEmpty();
+    this.isGroupUsed = ConsumerSetup.usesGroup(setup.subscription(), setup.commitMode());
     if (isGroupUsed) {
       timers.startTimerWithFixedDelay(new Tick(), Duration.ZERO, TICK_INTERVAL);
     }
-    if (isGroupUsed && topics.isEmpty()) {
+    if (isGroupUsed && !isMember) {
       timers.startTimerWithFixedDelay(new KeepOffsets(), Duration.ZERO, KEEP_OFFSETS_INTERVAL);
     }
   }
@@ -251,6 +269,9 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
         .onMessage(TransactionEnded.class, this::onTransactionEnded)
         .onMessage(Tick.class, this::onTick)
         .onMessage(KeepOffsets.class, this::onKeepOffsets)
+        .onMessage(LookUpPattern.class, this::onLookUpPattern)
+        .onMessage(PatternLookedUp.class, this::onPatternLookedUp)
+        .onMessage(PatternLookupFailed.class, this::onPatternLookupFailed)
         .onMessage(MetadataReceived.class, this::onMetadataReceived)
         .onMessage(FeedEnded.class, this::onFeedEnded)
         .onMessage(ListenerCompleted.class, this::onListenerCompleted)
@@ -295,6 +316,32 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
    */
   private Behavior<Command> onKeepOffsets(KeepOffsets command) {
     setup.settings().client().groupCoordinators().commit(groupId, List.of());
+    return this;
+  }
+
+  private Behavior<Command> onLookUpPattern(LookUpPattern command) {
+    getContext()
+        .pipeToSelf(
+            command.lookup().run(),
+            (result, failure) ->
+                failure == null
+                    ? new PatternLookedUp(command.lookup(), result)
+                    : new PatternLookupFailed(FailureCauses.unwrap(failure)));
+    return this;
+  }
+
+  private Behavior<Command> onPatternLookedUp(PatternLookedUp found) {
+    if (stopping) {
+      return this;
+    }
+    timers.startSingleTimer(
+        LookUpPattern.class, new LookUpPattern(found.lookup()), found.result().pause());
+    feeds.retainOnly(member.ownedPartitions());
+    return execute(member.subscribe(found.result().topics(), now()));
+  }
+
+  private Behavior<Command> onPatternLookupFailed(PatternLookupFailed failed) {
+    feeds.failStream(failed.failure());
     return this;
   }
 
@@ -390,7 +437,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private Behavior<Command> onFeedEnded(FeedEnded ended) {
-    if (feeds.feedOf(ended.partition()) != ended.feed()) {
+    if (!feeds.isCurrent(ended.partition(), ended.feed())) {
       // The partition was assigned again meanwhile, and its new feed must not be reported as
       // stopped.
       return this;
@@ -434,6 +481,7 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
                 && (ended.failure() instanceof TransactionException
                     || ended.failure() instanceof ProducerException));
     if (ended.failure() != null && !isCausedByShutdown) {
+      setup.settings().client().metrics().consumerErrors().increment();
       EscapingLogger.of(getContext().getLog())
           .error(
               "Consumer of {}{} stopped because its stream failed: {}. {}",
@@ -631,8 +679,10 @@ final class ConsumerActor extends AbstractBehavior<ConsumerActor.Command> {
   }
 
   private static String describe(Subscription subscription) {
-    return subscription instanceof Subscription.Topics subscribed
-        ? subscribed.topics().toString()
-        : ((Subscription.Assignment) subscription).partitions().keySet().toString();
+    return switch (subscription) {
+      case Subscription.Topics(var topics) -> topics.toString();
+      case Subscription.TopicPattern(var pattern) -> "the topics that match '" + pattern + "'";
+      case Subscription.Assignment(var partitions) -> partitions.keySet().toString();
+    };
   }
 }

@@ -15,6 +15,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -64,6 +65,16 @@ final class ConsumerFeeds {
   /** Returns the last feed of a partition that has been assigned. */
   PartitionFeed feedOf(PartitionId partition) {
     return requireNonNull(assignedFeeds.get(partition), "every assigned partition has a feed");
+  }
+
+  /** Returns whether this is the partition's last feed, and has not been removed. */
+  boolean isCurrent(PartitionId partition, PartitionFeed feed) {
+    return assignedFeeds.get(partition) == feed;
+  }
+
+  /** Removes the feeds of released partitions, which would pile up while topics come and go. */
+  void retainOnly(Set<PartitionId> owned) {
+    assignedFeeds.keySet().retainAll(owned);
   }
 
   /** Tells the feeds that the application has processed everything before these positions. */

@@ -18,6 +18,11 @@ record ConsumerSetup(
     BoundedSourceQueue<PartitionFeed> feeds,
     CompletableFuture<Done> terminated) {
 
+  /** Returns whether a consumer needs a group, because it is a member or commits offsets. */
+  static boolean usesGroup(Subscription subscription, CommitMode commitMode) {
+    return commitMode != CommitMode.NONE || !(subscription instanceof Subscription.Assignment);
+  }
+
   /** Says who commits the consumer's offsets. */
   enum CommitMode {
     NONE,

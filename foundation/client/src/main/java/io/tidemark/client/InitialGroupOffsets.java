@@ -1,5 +1,6 @@
 package io.tidemark.client;
 
+import akka.Done;
 import akka.pattern.Patterns;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
@@ -17,6 +18,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -36,6 +38,10 @@ import org.slf4j.Logger;
  * therefore commits the end offsets of all partitions at once when it first reads the topic. A
  * partition without an offset must then have been added later, and is read from its beginning. So
  * is a whole topic that was created, or created again, after the group had subscribed to it.
+ *
+ * <p>The members of a subscription by pattern cannot agree on when a topic appeared. Such a group
+ * commits the end offsets of all matching topics at once when it first starts, and reads every
+ * other topic from its beginning.
  */
 final class InitialGroupOffsets {
   private static final Logger LOG = EscapingLogger.of(LoggerNames.CONSUMER);
@@ -59,16 +65,32 @@ final class InitialGroupOffsets {
 
   private final boolean startsAtEnd;
 
+  /** Whether each topic without a committed offset counts as new. */
+  private final boolean commitsForPattern;
+
   /**
    * Creates the lookup for one consumer.
    *
    * @param topics the subscribed topics; empty if the partitions are assigned manually
    */
   InitialGroupOffsets(ConsumerSettings<?, ?> settings, List<String> topics) {
+    this(settings, topics, /* isMember= */ !topics.isEmpty(), /* commitsForPattern= */ false);
+  }
+
+  /** Creates the lookup for a consumer that subscribes by pattern. */
+  static InitialGroupOffsets ofPattern(ConsumerSettings<?, ?> settings, boolean commitsOffsets) {
+    return new InitialGroupOffsets(settings, List.of(), /* isMember= */ true, commitsOffsets);
+  }
+
+  private InitialGroupOffsets(
+      ConsumerSettings<?, ?> settings,
+      List<String> topics,
+      boolean isMember,
+      boolean commitsForPattern) {
+    this.commitsForPattern = commitsForPattern;
     this.settings = settings;
     this.client = settings.client();
-    this.startsAtEnd =
-        !topics.isEmpty() && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST;
+    this.startsAtEnd = isMember && settings.offsetReset() == ConsumerSettings.OffsetReset.LATEST;
     for (String topic : startsAtEnd ? topics : List.<String>of()) {
       UUID knownId = client.subscribedTopics().get(settings.validated().groupId(), topic);
       if (knownId != null) {
@@ -84,6 +106,45 @@ final class InitialGroupOffsets {
     }
   }
 
+  /**
+   * Notes the topics that match a pattern. The consumer may subscribe to them when the stage has
+   * completed.
+   */
+  CompletionStage<Done> handlePatternMatched(
+      String pattern, Map<String, UUID> topicIds, boolean isFirstLookup) {
+    knownTopicIds.keySet().retainAll(topicIds.keySet());
+    topicIds.forEach((topic, id) -> handleTopicDescribed(topic, isFirstLookup ? id : null));
+    // A group has no offsets while nothing matches, so only the client knows that it has started.
+    String groupId = settings.validated().groupId();
+    String patternKey = "pattern " + pattern;
+    if (!startsAtEnd
+        || !commitsForPattern
+        || client.subscribedTopics().get(groupId, patternKey) != null) {
+      return CompletableFuture.completedFuture(Done.getInstance());
+    }
+    return client
+        .groupCoordinators()
+        .fetchCommittedOffsets(groupId)
+        .thenCompose(
+            committed ->
+                committed.isEmpty() && !topicIds.isEmpty()
+                    ? commitEndOffsets(topicIds.keySet())
+                    : CompletableFuture.completedFuture(Done.getInstance()))
+        .thenApply(
+            done -> {
+              client.subscribedTopics().put(groupId, patternKey, SubscribedTopics.MISSING);
+              return done;
+            });
+  }
+
+  private CompletionStage<Done> commitEndOffsets(Set<String> topics) {
+    return Source.from(topics)
+        .mapAsync(1, topic -> client.describeTopic(topic).thenCompose(this::fetchEndOffsets))
+        .mapConcat(offsets -> offsets)
+        .runWith(ForeignStages.detachSink(Sink.<CommittedOffset>seq()), client.system())
+        .thenCompose(this::commitAsInitial);
+  }
+
   /** Notes that the group has a position in the topic, which thus no longer counts as new. */
   void markKnown(String topic, UUID topicId) {
     if (startsAtEnd) {
@@ -94,7 +155,7 @@ final class InitialGroupOffsets {
 
   /** Returns whether a group with {@code latest} was subscribed before this topic was created. */
   boolean isNew(String topic, UUID topicId) {
-    return !knownTopicIds.getOrDefault(topic, topicId).equals(topicId);
+    return commitsForPattern || !knownTopicIds.getOrDefault(topic, topicId).equals(topicId);
   }
 
   /**
@@ -123,7 +184,8 @@ final class InitialGroupOffsets {
             });
   }
 
-  private static boolean isTransient(Throwable failure) {
+  /** Returns whether a request about a topic may succeed if it is simply sent again. */
+  static boolean isTransient(Throwable failure) {
     return (failure instanceof ReadException read
             && read.error() != ErrorCode.TOPIC_AUTHORIZATION_FAILED)
         || (failure instanceof TopicException topic
@@ -156,13 +218,19 @@ final class InitialGroupOffsets {
    * Commits the end offsets of all partitions, or their beginning if the topic is new. The
    * coordinator ignores this commit if the group already has an offset in the topic.
    */
-  private CompletionStage<GroupResponse.Done> commitInitialOffsets(String topic, UUID topicId) {
+  private CompletionStage<Done> commitInitialOffsets(String topic, UUID topicId) {
     return client
         .describeTopic(topic)
         .thenCompose(described -> findInitialOffsets(topic, topicId, described))
-        .thenApply(
-            offsets -> CommitOffsets.ofInitialOffsets(settings.validated().groupId(), offsets))
-        .thenCompose(commit -> client.groupCoordinators().send(commit, GroupResponse.Done.class));
+        .thenCompose(this::commitAsInitial);
+  }
+
+  private CompletionStage<Done> commitAsInitial(List<CommittedOffset> offsets) {
+    var commit = CommitOffsets.ofInitialOffsets(settings.validated().groupId(), offsets);
+    return client
+        .groupCoordinators()
+        .send(commit, GroupResponse.Done.class)
+        .thenApply(done -> Done.getInstance());
   }
 
   private CompletionStage<List<CommittedOffset>> findInitialOffsets(
@@ -176,8 +244,13 @@ final class InitialGroupOffsets {
               .mapToObj(i -> new CommittedOffset(new PartitionId(topicId, i), 0, -1))
               .toList());
     }
-    return Source.range(0, described.partitions().size() - 1)
-        .mapAsync(PARALLELISM, i -> fetchEndOffset(topic, new PartitionId(topicId, i)))
+    return fetchEndOffsets(described);
+  }
+
+  private CompletionStage<List<CommittedOffset>> fetchEndOffsets(TopicDescription topic) {
+    return Source.range(0, topic.partitions().size() - 1)
+        .mapAsync(
+            PARALLELISM, i -> fetchEndOffset(topic.topic(), new PartitionId(topic.topicId(), i)))
         .runWith(ForeignStages.detachSink(Sink.seq()), client.system());
   }
 

@@ -2,6 +2,7 @@ package io.tidemark.client;
 
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 
 /** The topics or partitions that a consumer reads; create one with {@link Subscriptions}. */
 public sealed interface Subscription {
@@ -21,6 +22,25 @@ public sealed interface Subscription {
       topics = Set.copyOf(topics);
       if (topics.isEmpty()) {
         throw new IllegalArgumentException("no topic to subscribe to; give at least one");
+      }
+    }
+  }
+
+  /**
+   * Subscribes to the topics whose names match a pattern, as {@link Subscriptions#topicPattern}
+   * describes.
+   *
+   * @param pattern a regular expression in the syntax of {@link Pattern}
+   */
+  record TopicPattern(String pattern) implements Subscription {
+    /**
+     * Checks the pattern.
+     *
+     * @throws IllegalArgumentException if the pattern is empty or no regular expression
+     */
+    public TopicPattern {
+      if (Pattern.compile(pattern).pattern().isEmpty()) {
+        throw new IllegalArgumentException("the pattern of topic names is empty; .* matches all");
       }
     }
   }

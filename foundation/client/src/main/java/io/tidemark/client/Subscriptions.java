@@ -28,6 +28,19 @@ public final class Subscriptions {
   }
 
   /**
+   * Like {@link #topics(String...)}, for all topics whose whole name matches a regular expression.
+   * A topic that is created later is read from its first record, and a deleted one is dropped.
+   * Internal topics, topics that the client may not read, and the consumer's dead-letter topic
+   * never match. While no topic matches, the consumer waits.
+   *
+   * @param pattern in the syntax of {@link java.util.regex.Pattern}
+   * @throws IllegalArgumentException if the pattern is empty or no regular expression
+   */
+  public static Subscription topicPattern(String pattern) {
+    return new Subscription.TopicPattern(pattern);
+  }
+
+  /**
    * Reads one partition from a position, such as a stored {@link ConsumerRecord#nextPosition}. The
    * stream fails instead of skipping records that follow such a position.
    */

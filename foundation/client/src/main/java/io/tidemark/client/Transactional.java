@@ -127,7 +127,7 @@ public final class Transactional {
    */
   public static <K, V> Source<Message<K, V>, Consumer.Control> source(
       ConsumerSettings<K, V> settings, Subscription subscription) {
-    if (!(subscription instanceof Subscription.Topics)) {
+    if (subscription instanceof Subscription.Assignment) {
       throw new IllegalArgumentException(
           "a transactional source must start at its group's offsets; use Subscriptions.topics");
     }

@@ -1,6 +1,7 @@
 package io.tidemark.client;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import java.util.Map;
 import java.util.Set;
@@ -8,6 +9,12 @@ import org.junit.jupiter.api.Test;
 
 class SubscriptionsTest {
   private static final TopicPartition PARTITION = new TopicPartition("orders", 0);
+
+  @Test
+  void an_empty_or_invalid_pattern_is_rejected_at_once() {
+    assertThrows(IllegalArgumentException.class, () -> Subscriptions.topicPattern(""));
+    assertThrows(IllegalArgumentException.class, () -> Subscriptions.topicPattern("*-orders"));
+  }
 
   @Test
   void a_topic_that_is_named_twice_counts_once() {

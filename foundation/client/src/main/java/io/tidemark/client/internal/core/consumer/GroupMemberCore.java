@@ -32,6 +32,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.UUID;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,9 @@ public final class GroupMemberCore {
    */
   private static final long LEAVE_TIMEOUT_NANOS = SECONDS.toNanos(8);
 
+  /** How long a commit that lacks the permission for a topic waits for a partition's revocation. */
+  private static final long DENIED_COMMIT_TIMEOUT_NANOS = SECONDS.toNanos(2);
+
   /** How many times more often heartbeats are sent during a rebalance. */
   private static final int REBALANCE_HEARTBEAT_SPEEDUP = 5;
 
@@ -84,6 +88,10 @@ public final class GroupMemberCore {
   private final GroupMemberSettings settings;
   private final Map<PartitionId, Ownership> owned = new LinkedHashMap<>();
   private final PendingCommits commits = new PendingCommits();
+
+  /** The subscribed topics. While a pattern has matched none, the member does not join. */
+  private List<String> topics;
+
   private int coordinatorId = -1;
   private int coordinatorEpoch = -1;
   private long nextLookupAt;
@@ -110,6 +118,9 @@ public final class GroupMemberCore {
   /** The error of the last commit; empty after a success. */
   private String lastCommitError = "";
 
+  /** Since when commits have lacked the permission for a topic. */
+  private long commitsDeniedSince = NEVER;
+
   private boolean transactional;
   private boolean leaving;
 
@@ -127,6 +138,7 @@ public final class GroupMemberCore {
 
   public GroupMemberCore(GroupMemberSettings settings) {
     this.settings = settings;
+    this.topics = settings.topics();
   }
 
   /**
@@ -202,6 +214,26 @@ public final class GroupMemberCore {
 
   public List<GroupMemberEffect> handleTimePassed(long now) {
     return runDueActions(now, new ArrayList<>());
+  }
+
+  /**
+   * Replaces the subscribed topics. An empty map changes nothing, because a coordinator accepts no
+   * member without topics, and revokes the partitions of deleted topics by itself.
+   */
+  public List<GroupMemberEffect> subscribe(Map<String, UUID> topicIds, long now) {
+    Set<UUID> ids = Set.copyOf(topicIds.values());
+    commits.forgetAll(it -> !ids.contains(it.topicId()) && !owned.containsKey(it));
+    List<String> newTopics = topicIds.keySet().stream().sorted().toList();
+    if (!newTopics.isEmpty() && !newTopics.equals(topics)) {
+      topics = newTopics;
+      requestHeartbeat(now);
+    }
+    return handleTimePassed(now);
+  }
+
+  /** Returns the partitions that this member has not released yet. */
+  public Set<PartitionId> ownedPartitions() {
+    return Set.copyOf(owned.keySet());
   }
 
   /**
@@ -443,6 +475,8 @@ public final class GroupMemberCore {
   private void handleCommitResponse(
       GroupResponse response, long now, List<GroupMemberEffect> effects) {
     lastCommitError = response instanceof Failed failure ? failure.message() : "";
+    boolean isDenied = response.error() == ErrorCode.TOPIC_AUTHORIZATION_FAILED;
+    commitsDeniedSince = isDenied ? Math.min(commitsDeniedSince, now) : NEVER;
     if (response.error() == ErrorCode.NONE) {
       commitRetry.retryAt(now);
       commits.completeRequest().forEach(token -> effects.add(new Committed(token)));
@@ -452,11 +486,30 @@ public final class GroupMemberCore {
     if (response.error() == ErrorCode.ILLEGAL_GENERATION) {
       commitRetry.retryAt(now + BACKOFF_NANOS);
       requestHeartbeat(now);
+    } else if (isDenied
+        && !settings.isStandalone()
+        && (isRevoking() || now - commitsDeniedSince < DENIED_COMMIT_TIMEOUT_NANOS)) {
+      retryWithoutRevokedPartitions(now);
     } else if (response.error() == ErrorCode.UNKNOWN_MEMBER_ID && settings.isStandalone()) {
       failCommits(commits.discardAll(), (Failed) response, effects);
     } else {
       handleRejection((Failed) response, now, effects);
     }
+  }
+
+  /**
+   * Retries a commit that may have been denied because of a deleted topic, for which no rule can
+   * grant a permission. The coordinator revokes such a topic's partitions.
+   */
+  private void retryWithoutRevokedPartitions(long now) {
+    for (Ownership ownership : owned.values()) {
+      if (ownership.revoked) {
+        ownership.releaseDeadline = now;
+        commitsDeniedSince = NEVER;
+      }
+    }
+    commitRetry.retryAt(now + BACKOFF_NANOS);
+    requestHeartbeat(now);
   }
 
   private static void failCommits(
@@ -616,6 +669,7 @@ public final class GroupMemberCore {
       return;
     }
     if (settings.isStandalone()
+        || topics.isEmpty()
         || coordinatorId < 0
         || leaveRequest.isOpen()
         || (leaving && owned.isEmpty())) {
@@ -638,7 +692,7 @@ public final class GroupMemberCore {
                   generation,
                   assignmentVersion,
                   List.copyOf(owned.keySet()),
-                  settings.topics(),
+                  topics,
                   settings.sessionTimeoutMs(),
                   maxWaitMs)));
     }

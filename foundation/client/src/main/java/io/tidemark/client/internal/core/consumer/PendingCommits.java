@@ -48,6 +48,12 @@ final class PendingCommits {
     transactionOffsets.remove(partition);
   }
 
+  /** Forgets the committed offsets of partitions that the member will not read again. */
+  void forgetAll(Predicate<PartitionId> isGone) {
+    committedOffsets.keySet().removeIf(isGone);
+    transactionOffsets.keySet().removeIf(isGone);
+  }
+
   /** Records that a transaction has committed this offset. */
   void recordTransactionCommit(CommittedOffset offset) {
     committedOffsets.merge(offset.partition(), offset, CommittedOffset::laterOf);

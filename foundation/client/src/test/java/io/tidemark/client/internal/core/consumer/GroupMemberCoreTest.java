@@ -1,5 +1,6 @@
 package io.tidemark.client.internal.core.consumer;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -25,6 +26,7 @@ import io.tidemark.internal.protocol.group.GroupResponse.Done;
 import io.tidemark.internal.protocol.group.GroupResponse.Failed;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
@@ -120,6 +122,55 @@ class GroupMemberCoreTest {
     assertEquals(4, lastHeartbeat().generation());
     assertEquals(10, lastHeartbeat().version());
     assertEquals(List.of(P0), lastHeartbeat().held());
+  }
+
+  @Test
+  void a_member_without_topics_joins_when_it_gets_some_and_keeps_its_last_ones() {
+    var waiting = new GroupMemberCore(settings("a", List.of()));
+    collect(waiting.handleCoordinatorFound(1, 3, now));
+    assertThat(lastSent(Heartbeat.class)).isNull();
+
+    collect(waiting.subscribe(Map.of("orders", P0.topicId()), now));
+    collect(waiting.handleResponse(lastSent(Heartbeat.class).requestId(), assigned(1, 10), now));
+    collect(waiting.subscribe(Map.of(), now));
+    effects.clear();
+    collect(waiting.handleTimePassed(now + 5_000 * MS));
+
+    assertEquals(List.of("orders"), lastHeartbeat().topics());
+  }
+
+  private void denyCommit() {
+    respondToCommit(new GroupResponse.Failed(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "denied"));
+  }
+
+  @Test
+  void a_commit_that_is_denied_because_of_a_deleted_topic_is_repeated_without_that_topic() {
+    var deleted = new PartitionId(new UUID(8, 8), 0);
+    joinWith(P0, deleted);
+    commit(1, deleted, 9);
+    commit(2, P0, 9);
+    denyCommit();
+    respondToHeartbeat(assigned(2, 11, P0));
+    collect(member.handlePartitionStopped(deleted, new CommittedOffset(deleted, 9, 2), now));
+    advanceMillis(100);
+    denyCommit();
+    advanceMillis(100);
+
+    assertThat(((CommitOffsets) lastSent(CommitOffsets.class).request()).offsets())
+        .containsExactly(new CommittedOffset(P0, 9, 2));
+    assertThat(effects).noneMatch(GroupMemberEffect.Rejected.class::isInstance);
+  }
+
+  @Test
+  void a_member_fails_if_its_commit_stays_denied_although_no_partition_is_revoked() {
+    joinWith(P0);
+    commit(1, P0, 9);
+    denyCommit();
+    advanceMillis(2_000);
+    denyCommit();
+
+    assertThat(effects)
+        .contains(new GroupMemberEffect.Rejected(ErrorCode.TOPIC_AUTHORIZATION_FAILED, "denied"));
   }
 
   @Test
