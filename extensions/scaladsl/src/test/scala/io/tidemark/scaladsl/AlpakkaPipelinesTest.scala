@@ -71,16 +71,14 @@ class AlpakkaPipelinesTest {
       }
       check("context-sink") { consumerSettings =>
         Consumer
-          .committableSource(consumerSettings, lines)
-          .asSourceWithContext(_.committableOffset)
-          .map(message => ProducerMessage.multi(wordsOf("context-sink", message.record)))
+          .sourceWithOffsetContext(consumerSettings, lines)
+          .map(line => ProducerMessage.multi(wordsOf("context-sink", line)))
           .toMat(Producer.committableSinkWithOffsetContext(producerSettings, committerSettings))(DrainingControl.apply)
       }
       check("context-flow") { consumerSettings =>
         Consumer
-          .committableSource(consumerSettings, lines)
-          .asSourceWithContext(_.committableOffset)
-          .map(message => ProducerMessage.multi(wordsOf("context-flow", message.record)))
+          .sourceWithOffsetContext(consumerSettings, lines)
+          .map(line => ProducerMessage.multi(wordsOf("context-flow", line)))
           .via(Producer.flowWithContext(producerSettings))
           .toMat(Committer.sinkWithOffsetContext(committerSettings))(DrainingControl.apply)
       }

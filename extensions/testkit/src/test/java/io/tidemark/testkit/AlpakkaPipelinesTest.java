@@ -148,9 +148,8 @@ class AlpakkaPipelinesTest {
   @Test
   void a_committable_sink_takes_the_offsets_from_the_context() throws Exception {
     assertDrainsCompletely(
-        Consumer.committableSource(consumerSettings, lines)
-            .asSourceWithContext(message -> message.committableOffset())
-            .map(message -> ProducerMessage.multi(wordsOf(message.record())))
+        Consumer.sourceWithOffsetContext(consumerSettings, lines)
+            .map(line -> ProducerMessage.multi(wordsOf(line)))
             .toMat(
                 Producer.committableSinkWithOffsetContext(producerSettings, committerSettings),
                 Consumer::createDrainingControl)
@@ -160,9 +159,8 @@ class AlpakkaPipelinesTest {
   @Test
   void a_flow_with_context_passes_the_offsets_to_a_committer() throws Exception {
     assertDrainsCompletely(
-        Consumer.committableSource(consumerSettings, lines)
-            .asSourceWithContext(message -> message.committableOffset())
-            .map(message -> split(message.record(), NotUsed.getInstance()))
+        Consumer.sourceWithOffsetContext(consumerSettings, lines)
+            .map(line -> split(line, NotUsed.getInstance()))
             .via(Producer.flowWithContext(producerSettings))
             .toMat(
                 Committer.sinkWithOffsetContext(committerSettings), Consumer::createDrainingControl)

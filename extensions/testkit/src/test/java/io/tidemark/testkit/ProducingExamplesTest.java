@@ -19,12 +19,17 @@ import akka.stream.Supervision;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.BufferExhaustedException;
+import io.tidemark.client.CommitterSettings;
+import io.tidemark.client.Consumer;
+import io.tidemark.client.ConsumerRecord;
+import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerException;
 import io.tidemark.client.ProducerMessage;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
 import io.tidemark.client.RecordMetadata;
+import io.tidemark.client.Subscriptions;
 import io.tidemark.client.TidemarkClient;
 import io.tidemark.common.Compression;
 import io.tidemark.common.ErrorCode;
@@ -37,8 +42,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
@@ -99,6 +106,44 @@ class ProducingExamplesTest {
             .runWith(Sink.seq(), system);
     // docs: end
     assertEquals(2, InProcessNodes.await(results).size());
+  }
+
+  private final CompletableFuture<Done> orderSeen = new CompletableFuture<>();
+
+  private List<ProducerRecord<String, String>> ticketsFor(ConsumerRecord<String, String> order) {
+    orderSeen.complete(Done.getInstance());
+    return List.of(
+        new ProducerRecord<>("tickets", "kitchen", order.value()),
+        new ProducerRecord<>("tickets", "bar", order.value()));
+  }
+
+  @Test
+  @Tag("long")
+  void the_committable_sink_example_writes_all_records_of_an_order() {
+    TIDEMARK.createTopic("placed-orders", 1);
+    TIDEMARK.createTopic("tickets", 1);
+    TidemarkClient tidemark = TIDEMARK.client();
+    var producerSettings =
+        ProducerSettings.create(tidemark, Serializer.string(), Serializer.string());
+    var consumerSettings =
+        ConsumerSettings.create(tidemark, Deserializer.string(), Deserializer.string())
+            .withGroupId("tickets");
+    Producer.create(producerSettings).send(new ProducerRecord<>("placed-orders", "tea"));
+
+    Consumer.DrainingControl<Done> control =
+        Consumer.committableSource(consumerSettings, Subscriptions.topics("placed-orders"))
+            .map(
+                message ->
+                    ProducerMessage.multi(
+                        ticketsFor(message.record()), message.committableOffset()))
+            .toMat(
+                Producer.committableSink(producerSettings, CommitterSettings.create(tidemark)),
+                Consumer::createDrainingControl)
+            .run(system);
+
+    InProcessNodes.await(orderSeen.thenCompose(seen -> control.drainAndShutdown()));
+    assertThat(TIDEMARK.read("tickets", Deserializer.string(), IsolationLevel.READ_COMMITTED))
+        .containsExactly("tea", "tea");
   }
 
   @Test
