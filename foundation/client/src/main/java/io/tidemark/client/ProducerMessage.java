@@ -23,7 +23,7 @@ public record ProducerMessage<K, V, P>(ProducerRecord<K, V> record, @Nullable P 
   /**
    * Creates a message.
    *
-   * @throws IllegalArgumentException if the record is null
+   * @throws NullPointerException if the record is null
    */
   public ProducerMessage {
     ProducerRecord.requirePresent(record);
@@ -32,7 +32,7 @@ public record ProducerMessage<K, V, P>(ProducerRecord<K, V> record, @Nullable P 
   /**
    * Returns an envelope with one record.
    *
-   * @throws IllegalArgumentException if the record is null
+   * @throws NullPointerException if the record is null
    */
   public static <K, V, P> Envelope<K, V, P> single(
       ProducerRecord<K, V> record, @Nullable P passThrough) {
@@ -47,7 +47,7 @@ public record ProducerMessage<K, V, P>(ProducerRecord<K, V> record, @Nullable P 
   /**
    * Returns an envelope with any number of records, which are sent in the collection's order.
    *
-   * @throws IllegalArgumentException if a record is null
+   * @throws NullPointerException if a record is null
    */
   public static <K, V, P> Envelope<K, V, P> multi(
       Collection<ProducerRecord<K, V>> records, @Nullable P passThrough) {
@@ -100,7 +100,7 @@ public record ProducerMessage<K, V, P>(ProducerRecord<K, V> record, @Nullable P 
     /**
      * Creates an envelope.
      *
-     * @throws IllegalArgumentException if the record is null
+     * @throws NullPointerException if the record is null
      */
     public Message {
       ProducerRecord.requirePresent(record);
@@ -128,7 +128,7 @@ public record ProducerMessage<K, V, P>(ProducerRecord<K, V> record, @Nullable P 
     /**
      * Creates an envelope with a copy of the list.
      *
-     * @throws IllegalArgumentException if a record is null
+     * @throws NullPointerException if a record is null
      */
     public MultiMessage {
       records = ProducerRecord.copyOfAll(records);

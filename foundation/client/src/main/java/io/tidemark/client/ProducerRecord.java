@@ -105,10 +105,9 @@ public record ProducerRecord<K, V>(
 
   /** Rejects null where it is passed, because a stream would otherwise fail far from the cause. */
   static void requirePresent(@Nullable ProducerRecord<?, ?> record) {
-    if (record == null) {
-      throw new IllegalArgumentException(
-          "the record is null. To write nothing for a stream's message, use ProducerMessage.passThrough. To delete a key, send a record whose value is null");
-    }
+    Objects.requireNonNull(
+        record,
+        "the record is null. To write nothing for a stream's message, use ProducerMessage.passThrough. To delete a key, send a record whose value is null");
   }
 
   /** Returns an unmodifiable copy, after checking that no record is null. */

@@ -16,8 +16,7 @@ public interface SendCallback {
    *
    * @param written where the record was written, or null if it failed
    * @param failure a {@link ProducerException} or a {@link
-   *     io.tidemark.serialization.SerializationException}, an {@link IllegalArgumentException} for
-   *     a null record, or null if the record was written
+   *     io.tidemark.serialization.SerializationException}, or null if the record was written
    */
   void onCompletion(@Nullable RecordMetadata written, @Nullable Throwable failure);
 }

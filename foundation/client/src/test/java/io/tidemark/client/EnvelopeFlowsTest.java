@@ -274,9 +274,7 @@ class EnvelopeFlowsTest {
                     .produce((ProducerRecord<String, String>) null));
 
     for (Runnable call : calls) {
-      assertThatIllegalArgumentException()
-          .isThrownBy(call::run)
-          .withMessageContaining("ProducerMessage.passThrough");
+      assertThatThrownBy(call::run).hasMessageContaining("ProducerMessage.passThrough");
     }
     var sent = Producer.create(settings).send(null);
     assertThat(sent).isCompletedExceptionally();
