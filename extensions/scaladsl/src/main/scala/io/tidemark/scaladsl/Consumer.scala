@@ -1,12 +1,13 @@
 package io.tidemark.scaladsl
 
-import akka.stream.scaladsl.{Flow, Sink, Source}
+import akka.stream.scaladsl.{Flow, Sink, Source, SourceWithContext}
 import akka.stream.{javadsl, RestartSettings}
 import akka.{Done, NotUsed}
 import io.tidemark.client
 import io.tidemark.client.Transactional.{Envelope, Message}
 import io.tidemark.scaladsl.internal.Conversions._
 import scala.concurrent.Future
+import scala.jdk.CollectionConverters._
 import scala.jdk.FutureConverters._
 
 /**
@@ -54,6 +55,26 @@ object Consumer {
       settings: ConsumerSettings[K, V],
       subscription: Subscription): Source[CommittableMessage[K, V], Control] =
     controlled(client.Consumer.committableSource(settings, subscription))
+
+  /** Works like `committableSource`, but carries each record's offset as the context. */
+  def sourceWithOffsetContext[K, V](
+      settings: ConsumerSettings[K, V],
+      subscription: Subscription): SourceWithContext[ConsumerRecord[K, V], CommittableOffset, Control] =
+    client.Consumer.sourceWithOffsetContext(settings, subscription).asScala.mapMaterializedValue(new Control(_))
+
+  /** Reads all partitions of a topic from a position, and completes at the ends that they had when the stream started. */
+  def replaySource[K, V](settings: ConsumerSettings[K, V], topic: String, start: StartPosition): Source[ConsumerRecord[K, V], NotUsed] =
+    client.Consumer.replaySource(settings, topic, start).asScala
+
+  /** Reads each of these partitions from its position, and completes at the ends that they had when the stream started. */
+  def replaySource[K, V](
+      settings: ConsumerSettings[K, V],
+      starts: Map[TopicPartition, StartPosition]): Source[ConsumerRecord[K, V], NotUsed] =
+    client.Consumer.replaySource(settings, starts.asJava).asScala
+
+  /** Reads all partitions of a topic from a position, and continues with new records and new partitions. */
+  def followingSource[K, V](settings: ConsumerSettings[K, V], topic: String, start: StartPosition): Source[ConsumerRecord[K, V], NotUsed] =
+    client.Consumer.followingSource(settings, topic, start).asScala
 
   /**
    * Emits a separate source for each partition that is assigned to this consumer. You must run

@@ -198,6 +198,7 @@ package object scaladsl {
     val Beginning: At = client.StartPosition.BEGINNING
     val Earliest: StartPosition = new client.StartPosition.Earliest()
     val Latest: StartPosition = new client.StartPosition.Latest()
+    def Since(time: Instant): StartPosition = new client.StartPosition.Since(time)
   }
 
   type PartitionEvent[K, V] = client.PartitionEvent[K, V]
@@ -215,6 +216,7 @@ package object scaladsl {
    */
   object Subscriptions {
     def topics(names: String*): Subscription = client.Subscriptions.topics(names.toSet.asJava)
+    def topicPattern(pattern: String): Subscription = client.Subscriptions.topicPattern(pattern)
     def assignment(starts: Map[TopicPartition, StartPosition]): Subscription =
       client.Subscriptions.assignment(starts.asJava)
     def assignmentOffsetsForTimes(times: Map[TopicPartition, Instant]): Subscription =
