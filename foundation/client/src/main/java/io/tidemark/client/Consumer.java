@@ -140,7 +140,7 @@ public final class Consumer {
    */
   public static <K, V> Source<ConsumerRecord<K, V>, NotUsed> replaySource(
       ConsumerSettings<K, V> settings, String topic, StartPosition start) {
-    return new TopicReplay<>(settings)
+    return new TopicReplay<>(settings, MAX_PARTITIONS)
         .upToEnd(requireNonNull(topic, "topic"), requireNonNull(start, "start"));
   }
 
@@ -150,7 +150,7 @@ public final class Consumer {
    */
   public static <K, V> Source<ConsumerRecord<K, V>, NotUsed> replaySource(
       ConsumerSettings<K, V> settings, Map<TopicPartition, ? extends StartPosition> starts) {
-    return new TopicReplay<>(settings).upToEnd(Map.copyOf(starts));
+    return new TopicReplay<>(settings, MAX_PARTITIONS).upToEnd(Map.copyOf(starts));
   }
 
   /**
@@ -159,7 +159,7 @@ public final class Consumer {
    */
   public static <K, V> Source<ConsumerRecord<K, V>, NotUsed> followingSource(
       ConsumerSettings<K, V> settings, String topic, StartPosition start) {
-    return new TopicReplay<>(settings)
+    return new TopicReplay<>(settings, MAX_PARTITIONS)
         .following(requireNonNull(topic, "topic"), requireNonNull(start, "start"));
   }
 

@@ -26,8 +26,10 @@ final class TopicReplay<K, V> {
 
   private final ConsumerSettings<K, V> settings;
   private final TidemarkClient client;
+  private final int maxPartitions;
 
-  TopicReplay(ConsumerSettings<K, V> settings) {
+  TopicReplay(ConsumerSettings<K, V> settings, int maxPartitions) {
+    this.maxPartitions = maxPartitions;
     // After a reset to a topic that was created again, a replay might never reach its end.
     this.settings = settings.withOffsetReset(OffsetReset.FAIL);
     this.client = settings.client();
@@ -52,7 +54,7 @@ final class TopicReplay<K, V> {
     return merge(
         starts
             .mapAsync(PARALLEL_LOOKUPS, start -> fetchesUpToEnd(start.first(), start.second()))
-            .grouped(Consumer.MAX_PARTITIONS)
+            .grouped(maxPartitions)
             .mapConcat(all -> all));
   }
 
@@ -116,7 +118,7 @@ final class TopicReplay<K, V> {
   private Source<ConsumerRecord<K, V>, NotUsed> merge(
       Source<Source<Fetched, NotUsed>, NotUsed> partitions) {
     return partitions
-        .flatMapMerge(Consumer.MAX_PARTITIONS, fetches -> fetches)
+        .flatMapMerge(maxPartitions, fetches -> fetches)
         // A resuming supervision strategy would silently drop a partition whose lookup has failed.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()))
         .via(new DeserializeStage<>(settings, (fetched, record) -> record));

@@ -37,7 +37,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** A replay emits exactly the records that existed at its start, and then completes. */
 @Tag("long")
-class ReplayTest {
+class TopicReplayTest {
   @RegisterExtension static final TidemarkTestKit KIT = TidemarkTestKit.singleNode();
 
   private static final StartPosition EARLIEST = new StartPosition.Earliest();
