@@ -174,6 +174,8 @@ class SourcesTest {
     assertEquals(
         Set.of(
             "internal.supervision.FatalFailureMonitor",
+            // It runs without a node, and logs a failed update and continues.
+            "management.TidemarkClientMetrics",
             // Their pools replace a thread that has failed.
             "internal.dispatch.ElasticThreadPool",
             "internal.storage.plugin.SegmentSnapshotStore",

@@ -9,6 +9,7 @@ import akka.annotation.ApiMayChange;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.MeterBinder;
 import io.tidemark.client.internal.metrics.ClientMetrics;
+import io.tidemark.internal.text.EscapingLogger;
 import io.tidemark.management.internal.metrics.ClientMeters;
 import java.time.Duration;
 import java.util.HashMap;
@@ -16,6 +17,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
 
 /**
  * Reports the metrics of an actor system's producers and consumers to Micrometer, in an application
@@ -28,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 @ApiMayChange
 public final class TidemarkClientMetrics implements MeterBinder {
+  private static final Logger LOG = EscapingLogger.of(TidemarkClientMetrics.class.getName());
   private static final Duration UPDATE_INTERVAL = Duration.ofSeconds(5);
 
   private final ActorSystem<?> system;
@@ -53,7 +56,14 @@ public final class TidemarkClientMetrics implements MeterBinder {
   }
 
   private synchronized void update() {
-    meters.values().forEach(ClientMeters::update);
+    for (ClientMeters bound : meters.values()) {
+      try {
+        bound.update();
+      } catch (RuntimeException e) {
+        // The scheduler would never run this task again.
+        LOG.warn("The metrics of Tidemark's clients were not updated, and will be tried again", e);
+      }
+    }
   }
 
   /**

@@ -39,9 +39,9 @@ import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Pipelines that consume, write no, one or several records, and commit. They use only names and
- * signatures of Alpakka Kafka 4, so that only the imports and the settings are Tidemark's. The last
- * input has no output, and its offset must be committed nevertheless.
+ * Pipelines that consume, write no, one or several records, and commit. The streams use only names
+ * and signatures of Alpakka Kafka 4, so that only the imports and the settings are Tidemark's. The
+ * last input has no output, and its offset must be committed nevertheless.
  */
 @Tag("long")
 class AlpakkaPipelinesTest {

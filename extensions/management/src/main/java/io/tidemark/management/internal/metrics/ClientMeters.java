@@ -109,9 +109,11 @@ public final class ClientMeters {
       Map<L, C> current = source.snapshot();
       // Remove first: a restarted client has new counters under the same labels, for which the
       // registry would otherwise return the old meters.
-      for (Map.Entry<L, C> known : List.copyOf(meters.keySet())) {
-        if (!known.getValue().equals(current.get(known.getKey()))) {
-          meters.remove(known).forEach(registry::remove);
+      for (var entries = meters.entrySet().iterator(); entries.hasNext(); ) {
+        var entry = entries.next();
+        if (!current.entrySet().contains(entry.getKey())) {
+          entry.getValue().forEach(registry::remove);
+          entries.remove();
         }
       }
       current.forEach(
