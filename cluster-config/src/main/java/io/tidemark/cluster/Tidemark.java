@@ -24,6 +24,7 @@ import io.tidemark.internal.settings.ModuleSettingsChecks;
 import io.tidemark.internal.supervision.FatalFailureMonitor;
 import io.tidemark.internal.text.EscapingLogger;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
@@ -155,20 +156,42 @@ public final class Tidemark implements Extension {
   }
 
   /**
-   * Returns whether the controller has accepted this node and has been heard from within the last
-   * six seconds. If the application has a downing provider, fast failover, sharded actors or
-   * singletons, this node must also be a member of the Akka cluster that the controller quorum
-   * recognizes. The result is false after the node has failed or stopped, and while the cluster is
-   * being restored from {@code tidemark.restore.from}. This method never blocks, so it is suitable
-   * for readiness checks.
+   * Returns whether this node can stand in for another node, so that a rolling deployment may stop
+   * the next one. This is the answer of the health check {@code /ready}, and needs no management
+   * port. The method never blocks, so it is suitable for readiness checks.
+   *
+   * <p>A node is ready when it is {@linkplain #whenReady in service}, its replicas have caught up,
+   * and it has loaded its state. If it has opened the management port, the application must also
+   * have called {@link #markApplicationStarted}, so do not wait for this method during your
+   * startup. A replica that falls behind later does not make the node unready, but six seconds
+   * without contact with a controller do, and so do a failure and a shutdown.
    */
   public boolean isReady() {
-    return node.status().isReady();
+    return reasonNotReady().isEmpty();
   }
 
   /**
-   * Returns a stage that completes when {@link #isReady} first becomes true. It has no timeout, but
-   * fails with {@link IllegalStateException} if the actor system terminates first.
+   * Returns why {@link #isReady} is false, in the words of {@code /ready}, or nothing if the node
+   * is ready. An example is "Node 3 is not ready: it waits for its replicas to catch up with their
+   * leaders". The text is meant for people, and may change in any release. This method never
+   * blocks.
+   */
+  public Optional<String> reasonNotReady() {
+    return node.readiness()
+        .reasonNotReady()
+        .map(awaited -> "Node %s is not ready: it waits for %s".formatted(brokerId(), awaited));
+  }
+
+  /**
+   * Returns a stage that completes when the node is first in service, so that your startup code can
+   * create topics and send requests. The controller has then accepted the node, and no restore from
+   * {@code tidemark.restore.from} is running. If the application has a downing provider, fast
+   * failover, sharded actors or singletons, the node is also a member of the Akka cluster that the
+   * controller quorum recognizes.
+   *
+   * <p>The node's replicas may still be catching up, so use {@link #isReady} for a readiness check.
+   * The stage has no timeout, but fails with {@link IllegalStateException} if the actor system
+   * terminates first.
    */
   public CompletionStage<Done> whenReady() {
     return ApplicationDispatcher.pool(system()).deliver(node.whenReady());
@@ -176,11 +199,14 @@ public final class Tidemark implements Extension {
 
   /**
    * Tells the node that the application has finished starting. Call it last, after you have started
-   * your state machine types, entities and projections. The health check {@code /ready} fails until
-   * then, so a rolling update stops at the first node if a release fails during its startup.
+   * your state machine types, entities and projections. On a node that opens the management port,
+   * {@code /ready} and {@link #isReady} fail until then, so a rolling update stops at the first
+   * node if a release fails during its startup.
    *
-   * <p>Only a node that opens the management port needs this call. It does not affect {@link
-   * #isReady} or requests, and calling it again has no further effect.
+   * <p>Other nodes can be ready without this call. If you use {@link #isReady} as your readiness
+   * check, make the call anyway, so that the check also waits for the state of the types that you
+   * have started. It does not affect {@link #whenReady} or requests, and calling it again has no
+   * further effect.
    */
   public void markApplicationStarted() {
     node.readiness().markApplicationStarted();

@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.client.Consumer.DrainingControl;
 import io.tidemark.client.TidemarkClient;
 import java.util.List;
+import java.util.Optional;
 import org.slf4j.Logger;
 
 /** The code of docs/embedding.md; {@link DocSnippetsTest} holds the two together. */
@@ -32,6 +33,12 @@ final class EmbeddingSnippets {
 
   static void join(ActorSystem<Void> system, Tidemark node) {
     node.joinCluster(system::terminate);
+  }
+
+  static void readiness(Tidemark node) {
+    Optional<String> reason = node.reasonNotReady();
+    int status = reason.isEmpty() ? 200 : 503;
+    String body = reason.orElse("OK");
   }
 
   static TidemarkClient beside(ActorSystem<Void> system) {

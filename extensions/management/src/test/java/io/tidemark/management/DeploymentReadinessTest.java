@@ -7,7 +7,6 @@ import ch.qos.logback.classic.Logger;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.read.ListAppender;
 import io.tidemark.cluster.Tidemark;
-import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.logging.NodeLoggerNames;
 import io.tidemark.machines.Command;
 import io.tidemark.machines.MachineType;
@@ -93,7 +92,9 @@ class DeploymentReadinessTest {
       deploy(new Release(List.of(), "", /* finishesStartup= */ false));
       awaitReason(reason -> reason.contains("markApplicationStarted()"));
       // The node serves requests meanwhile, which must not be mistaken for being ready.
+      assertThat(Tidemark.get(running.node(1)).whenReady()).succeedsWithin(Duration.ofMinutes(1));
       running.createTopic("orders", 1);
+      assertThat(Tidemark.get(running.node(1)).isReady()).isFalse();
       assertThat(hasLoggedReady()).as("the ready line while /ready fails").isFalse();
       Tidemark.get(running.node(1)).markApplicationStarted();
       awaitReadyLine();
@@ -142,7 +143,7 @@ class DeploymentReadinessTest {
   /** Waits for the log line, after which the check of {@code /ready} must succeed at once. */
   private void awaitReadyLine() {
     Awaitility.await().atMost(Duration.ofMinutes(1)).until(this::hasLoggedReady);
-    assertThat(Node.of(kit.node(1)).readiness().reasonNotReady()).isEmpty();
+    assertThat(Tidemark.get(kit.node(1)).reasonNotReady()).isEmpty();
   }
 
   private boolean hasLoggedReady() {
@@ -152,6 +153,6 @@ class DeploymentReadinessTest {
   private void awaitReason(Predicate<String> condition) {
     Awaitility.await()
         .atMost(Duration.ofMinutes(1))
-        .until(() -> Node.of(kit.node(1)).readiness().reasonNotReady().orElse(""), condition);
+        .until(() -> Tidemark.get(kit.node(1)).reasonNotReady().orElse(""), condition);
   }
 }

@@ -12,8 +12,10 @@ import io.tidemark.testkit.TidemarkTestKit;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -96,7 +98,8 @@ class ManagementPortTest {
       assertThrows(ConnectException.class, () -> connect(management.port()));
       assertEquals(List.of(own), registry.getMeters());
       kit.createTopic("after-the-stop", 1);
-      assertTrue(node.isReady());
+      node.markApplicationStarted();
+      Awaitility.await().atMost(Duration.ofMinutes(1)).until(node::isReady);
     }
   }
 

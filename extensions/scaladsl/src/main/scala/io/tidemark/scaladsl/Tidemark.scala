@@ -8,6 +8,7 @@ import io.tidemark.scaladsl.internal.Conversions._
 import java.util.UUID
 import scala.concurrent.Future
 import scala.jdk.CollectionConverters._
+import scala.jdk.OptionConverters._
 
 /**
  * The Tidemark node that runs in an actor system. See `io.tidemark.cluster.Tidemark` for the full
@@ -21,10 +22,16 @@ final class Tidemark private (val asJava: io.tidemark.cluster.Tidemark) {
   /** Returns the ID of this node in the cluster. */
   def brokerId: Int = asJava.brokerId
 
-  /** Returns whether the node is ready to serve requests. */
+  /**
+   * Returns whether the node has caught up, so that a rolling deployment may stop the next one. This
+   * is the answer of the health check `/ready`.
+   */
   def isReady: Boolean = asJava.isReady
 
-  /** Completes when the node has become ready to serve requests. */
+  /** Returns why `isReady` is false, or `None` if the node is ready. */
+  def reasonNotReady: Option[String] = asJava.reasonNotReady.toScala
+
+  /** Completes when the node can serve requests, which can be long before `isReady` is true. */
   def whenReady: Future[Done] = asJava.whenReady.future
 
   /** Tells the node that the application has finished starting. The health check `/ready` fails until then. */

@@ -36,7 +36,8 @@ public final class NodeStatus {
 
   /**
    * Returns whether the controller is reachable and has unfenced this node. If the application has
-   * sharded actors, the node must also be in the Akka cluster.
+   * sharded actors, the node must also be in the Akka cluster. Unlike {@code Tidemark.isReady},
+   * this waits neither for the replicas nor for the application, so the startup can depend on it.
    */
   public boolean isReady() {
     return readiness.reasonNotServing().isEmpty();

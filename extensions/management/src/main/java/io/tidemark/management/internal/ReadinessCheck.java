@@ -14,23 +14,20 @@ import java.util.function.Supplier;
  * node before this one can stand in for it. {@link NodeReadiness} has the conditions.
  */
 public final class ReadinessCheck implements Supplier<CompletionStage<Boolean>> {
-  private final Node node;
+  private final Tidemark node;
 
   public ReadinessCheck(ActorSystem system) {
-    this.node = Node.of(Tidemark.get(system).system());
-    node.readiness().requireApplicationStart();
+    this.node = Tidemark.get(system);
+    Node.of(node.system()).readiness().requireApplicationStart();
   }
 
   @Override
   public CompletionStage<Boolean> get() {
-    return CompletableFuture.completedFuture(failureReason().isEmpty());
+    return CompletableFuture.completedFuture(node.isReady());
   }
 
   /** Returns why the check fails, or nothing if it passes. */
   Optional<String> failureReason() {
-    return node.readiness()
-        .reasonNotReady()
-        .map(
-            awaited -> "Node %s is not ready: it waits for %s".formatted(node.brokerId(), awaited));
+    return node.reasonNotReady();
   }
 }

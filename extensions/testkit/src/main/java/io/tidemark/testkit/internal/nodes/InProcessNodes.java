@@ -9,6 +9,7 @@ import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigResolveOptions;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
+import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.dispatch.ForeignStages;
 import io.tidemark.internal.text.EscapingLogger;
 import java.nio.file.Path;
@@ -274,7 +275,8 @@ public final class InProcessNodes {
         && startup != null
         && startup.isDone()
         && !startup.isCompletedExceptionally()
-        && Tidemark.get(system).isReady();
+        // Tidemark.isReady would hang a test whose node cannot catch up or fails its release check.
+        && Node.of(system).status().isReady();
   }
 
   /** Throws if the application could not start on a node that is meant to run. */
