@@ -53,9 +53,14 @@ final class ConversionCheck {
     this.cluster = Cluster.get(system);
     this.typeName = typeName;
     String encodedName = URLEncoder.encode(typeName, StandardCharsets.UTF_8);
-    String guardian = system.settings().config().getString("akka.cluster.sharding.guardian-name");
     this.actorName = "tidemark-partition-sharding-" + encodedName;
-    this.regionPath = guardian + "/" + encodedName;
+    this.regionPath = regionPathOf(system, typeName);
+  }
+
+  /** Returns the path of a type's shard region, relative to {@code /system}. */
+  static String regionPathOf(ActorSystem<?> system, String typeName) {
+    String guardian = system.settings().config().getString("akka.cluster.sharding.guardian-name");
+    return guardian + "/" + URLEncoder.encode(typeName, StandardCharsets.UTF_8);
   }
 
   /**

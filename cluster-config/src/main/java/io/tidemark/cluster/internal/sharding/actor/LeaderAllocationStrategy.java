@@ -6,12 +6,16 @@ import static scala.jdk.javaapi.CollectionConverters.asScala;
 
 import akka.actor.ActorRef;
 import akka.actor.Address;
+import akka.actor.typed.ActorSystem;
+import akka.actor.typed.javadsl.Adapter;
 import akka.cluster.Cluster;
 import akka.cluster.ClusterEvent.CurrentClusterState;
 import akka.cluster.Member;
 import akka.cluster.MemberStatus;
 import akka.cluster.sharding.ShardCoordinator;
+import akka.cluster.sharding.ShardCoordinator$Internal$GetShardHome;
 import akka.dispatch.Futures;
+import io.tidemark.cluster.internal.sharding.AdvanceAllocation;
 import io.tidemark.cluster.internal.sharding.ClusterMember;
 import io.tidemark.cluster.internal.sharding.PartitionNodes;
 import io.tidemark.cluster.internal.sharding.ShardIds;
@@ -32,7 +36,8 @@ import scala.concurrent.Promise;
 
 /**
  * Answers the shard coordinator's questions with the decisions of {@link ShardPlacement}, and logs
- * why shards cannot follow their leaders. Only the coordinator's actor calls it.
+ * why shards cannot follow their leaders. It also requests the shards that {@link
+ * AdvanceAllocation} chooses. Only the coordinator's actor calls it.
  *
  * <p>This class implements the Scala trait, because the methods of the Java base class differ
  * between the supported Akka versions.
@@ -47,6 +52,7 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
   private final ShardIds shardIds;
   private final Cluster cluster;
   private final ShardPlacement placement;
+  private final AdvanceAllocation advanceAllocation;
 
   /**
    * The allocations that wait until shards may start, by shard ID. Rejecting them instead would
@@ -64,6 +70,7 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
     this.shardIds = shardIds;
     this.cluster = Cluster.get(topic.system());
     this.placement = new ShardPlacement(shardIds);
+    this.advanceAllocation = new AdvanceAllocation(shardIds, topic.declaredPartitions());
     this.reportedPartitionCount = topic.declaredPartitions();
   }
 
@@ -107,8 +114,31 @@ final class LeaderAllocationStrategy implements ShardCoordinator.ShardAllocation
       pendingAllocations.forEach(
           (shardId, region) -> region.success(chooseRegion(shardId, regions.keySet())));
       pendingAllocations.clear();
+      // An allocation that a dead member cannot confirm would block the coordinator.
+      if (mayMove) {
+        advanceAllocation
+            .chooseShards(shards.keySet(), hosts, this::nodesToFollow, System.nanoTime())
+            .forEach(this::requestAllocation);
+      }
     }
     return Futures.successful(asScala(shardsToStop).toSet());
+  }
+
+  /**
+   * Asks the coordinator for a shard's location as a region would, which makes it allocate the
+   * shard. Akka's public API can do that only by starting one of the application's entities.
+   */
+  private void requestAllocation(String shardId) {
+    ActorSystem<?> system = topic.system();
+    String coordinator =
+        "/system/%sCoordinator/singleton/coordinator"
+            .formatted(ConversionCheck.regionPathOf(system, typeName));
+    system
+        .classicSystem()
+        .actorSelection(coordinator)
+        .tell(
+            new ShardCoordinator$Internal$GetShardHome(shardId),
+            Adapter.toClassic(system.ignoreRef()));
   }
 
   private ActorRef chooseRegion(String shardId, Set<ActorRef> regions) {
