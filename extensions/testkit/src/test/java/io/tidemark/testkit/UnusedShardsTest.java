@@ -47,7 +47,7 @@ class UnusedShardsTest {
   @Test
   void the_first_message_for_an_unused_shard_does_not_wait_for_the_removal_of_a_dead_node() {
     try (var _ = kit.start()) {
-      List<Integer> byAge = kit.ids().stream().sorted(Comparator.comparing(this::age)).toList();
+      List<Integer> byAge = kit.ids().stream().sorted(Comparator.comparingInt(this::age)).toList();
       int coordinator = byAge.get(0);
       int survivor = byAge.get(1);
       int victim = byAge.get(2);
