@@ -65,6 +65,12 @@ public final class LogCommand implements Runnable {
         description = "Only this persistence id; repeatable.")
     private List<String> persistenceIds = new ArrayList<>();
 
+    @Option(
+        names = "--topic",
+        paramLabel = "TOPIC",
+        description = "Only the partitions of the topic with this name; repeatable.")
+    private List<String> topics = new ArrayList<>();
+
     @Option(names = "--json", description = "Prints the output as lines of JSON.")
     private boolean json;
 
@@ -83,8 +89,9 @@ public final class LogCommand implements Runnable {
               new BufferedOutputStream(new FileOutputStream(FileDescriptor.out)), false, UTF_8);
       InspectionOutput out =
           json ? new JsonInspectionOutput(buffered) : new TextInspectionOutput(buffered);
+      LogFilter filter = new LogFilter(persistenceIds, topics);
       LogInspectionRun run =
-          new LogInspectionRun(task, range, persistenceIds, out, ProgressBar.onStandardError());
+          new LogInspectionRun(task, range, filter, out, ProgressBar.onStandardError());
       boolean passed;
       try {
         passed = run.inspect(directories);
@@ -92,7 +99,13 @@ public final class LogCommand implements Runnable {
         buffered.flush();
       }
       for (String id : persistenceIds) {
-        check(run.hasFound(id), "--id " + id + ": no such persistence id; 'log list' has them");
+        check(
+            filter.hasFoundId(id), "--id " + id + ": no such persistence id; 'log list' has them");
+      }
+      for (String topic : topics) {
+        check(
+            filter.hasFoundTopic(topic),
+            "--topic " + topic + ": no replica of such a topic; 'log list' has them");
       }
       return passed ? 0 : 1;
     }

@@ -14,13 +14,11 @@ import io.tidemark.internal.record.encoding.NewerFormatException;
 import io.tidemark.internal.storage.check.ReadOnlyStorage.UsageState;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 
 /**
  * Executes {@code tidemark log list}, {@code dump} or {@code verify}. It reads the selected logs in
@@ -32,10 +30,9 @@ final class LogInspectionRun {
 
   private final Task task;
   private final Range range;
-  private final List<String> selectedIds;
+  private final LogFilter filter;
   private final InspectionOutput out;
   private final ProgressBar progress;
-  private final Set<String> foundIds = new HashSet<>();
   private int logs;
   private long entries;
   private long bytes;
@@ -45,27 +42,14 @@ final class LogInspectionRun {
   private int unsupportedDirectories;
   private int unsupportedLogs;
 
-  /**
-   * Prepares a run, without reading any files yet.
-   *
-   * @param selectedIds the persistence IDs to inspect, or an empty list for all
-   */
+  /** Prepares a run, without reading any files yet. */
   LogInspectionRun(
-      Task task,
-      Range range,
-      List<String> selectedIds,
-      InspectionOutput out,
-      ProgressBar progress) {
+      Task task, Range range, LogFilter filter, InspectionOutput out, ProgressBar progress) {
     this.task = task;
     this.range = range;
-    this.selectedIds = selectedIds;
+    this.filter = filter;
     this.out = out;
     this.progress = progress;
-  }
-
-  /** Returns whether any inspected directory has a log with this persistence ID. */
-  boolean hasFound(String persistenceId) {
-    return foundIds.contains(persistenceId);
   }
 
   /**
@@ -115,8 +99,8 @@ final class LogInspectionRun {
               + " unfinished");
     }
     String usageText = usageState.name().toLowerCase(Locale.ROOT).replace('_', ' ');
-    out.beginDirectory(
-        directory.toString(), storage.identity(), usageText, PartitionNames.readFrom(storage));
+    PartitionNames names = PartitionNames.readFrom(storage);
+    out.beginDirectory(directory.toString(), storage.identity(), usageText, names);
     for (String folder : storage.unidentifiedFolders()) {
       damages++;
       out.printUnreadable(
@@ -130,10 +114,7 @@ final class LogInspectionRun {
               + file.getValue()
               + "; the writes from there on cannot be replayed after a power loss");
     }
-    List<String> selected =
-        storage.persistenceIds().stream()
-            .filter(persistenceId -> selectedIds.isEmpty() || selectedIds.contains(persistenceId))
-            .toList();
+    List<String> selected = filter.select(storage.persistenceIds(), names);
     if (task == Task.VERIFY) {
       for (String persistenceId : selected) {
         bytesToVerify += storage.segmentBytes(persistenceId);
@@ -152,7 +133,6 @@ final class LogInspectionRun {
   }
 
   private void inspectLog(StorageInspection storage, String persistenceId) throws IOException {
-    foundIds.add(persistenceId);
     if (task == Task.DUMP) {
       out.beginDump(persistenceId);
     }

@@ -67,6 +67,14 @@ final class PartitionNames {
     }
   }
 
+  /** Returns the name of the log's topic, or empty if it has none or the name is unknown. */
+  Optional<String> topicOf(String persistenceId) {
+    Matcher replica = REPLICA_PERSISTENCE_ID.matcher(persistenceId);
+    return replica.matches()
+        ? Optional.ofNullable(topicNames.get(UUID.fromString(replica.group(1))))
+        : Optional.empty();
+  }
+
   /**
    * Returns a name such as {@code orders-0}, or empty if the log is not a partition's or its topic
    * is unknown.

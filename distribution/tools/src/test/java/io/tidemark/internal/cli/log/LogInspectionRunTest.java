@@ -81,7 +81,7 @@ class LogInspectionRunTest {
     InspectionOutput output = json ? new JsonInspectionOutput(out) : new TextInspectionOutput(out);
     ProgressBar progress = new ProgressBar(new PrintStream(errors, true), false);
     hasPassed =
-        new LogInspectionRun(task, range, List.of(ids), output, progress)
+        new LogInspectionRun(task, range, new LogFilter(List.of(ids), List.of()), output, progress)
             .inspect(List.of(directory));
     return StoredLogs.normalize(bytes.toString(StandardCharsets.UTF_8), directory);
   }

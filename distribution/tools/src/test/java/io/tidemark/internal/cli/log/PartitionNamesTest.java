@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.log;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
@@ -41,14 +42,39 @@ class PartitionNamesTest {
     log.change(metadata, state -> new BatchesAppended(topicCreated(), 0));
     log.change(replica, state -> new LeaderEpochStarted(0, 0));
 
-    String text = list(TextInspectionOutput::new);
+    String text = list(TextInspectionOutput::new, new LogFilter(List.of(), List.of()));
 
     assertTrue(text.contains("cluster metadata (\"" + metadata + "\")\n"), text);
     assertTrue(text.contains("orders-3 (\"" + replica + "\")\n"), text);
-    List<String> json = list(JsonInspectionOutput::new).lines().toList();
+    List<String> json =
+        list(JsonInspectionOutput::new, new LogFilter(List.of(), List.of())).lines().toList();
     assertEquals(
         "orders-3",
         new ObjectMapper().readTree(json.get(json.size() - 1)).get("partition").asText());
+  }
+
+  @Test
+  void a_topic_name_selects_only_the_partitions_of_that_topic() throws Exception {
+    StoppedNodeLog log = new StoppedNodeLog(dir);
+    log.change(
+        PartitionReplica.persistenceId(PartitionId.METADATA, 1),
+        state -> new BatchesAppended(topicCreated(), 0));
+    for (PartitionId id :
+        List.of(
+            new PartitionId(ORDERS, 0),
+            new PartitionId(ORDERS, 3),
+            new PartitionId(new UUID(8, 8), 0))) {
+      log.change(PartitionReplica.persistenceId(id, 1), state -> new LeaderEpochStarted(0, 0));
+    }
+    LogFilter filter = new LogFilter(List.of(), List.of("orders", "order"));
+
+    String text = list(TextInspectionOutput::new, filter);
+
+    assertThat(text)
+        .contains("orders-0", "orders-3")
+        .doesNotContain("cluster metadata", new UUID(8, 8).toString());
+    assertThat(filter.hasFoundTopic("orders")).isTrue();
+    assertThat(filter.hasFoundTopic("order")).isFalse();
   }
 
   private static ByteBuffer topicCreated() {
@@ -58,12 +84,13 @@ class PartitionNamesTest {
     return builder.build(0, 0);
   }
 
-  private String list(Function<PrintStream, InspectionOutput> output) throws IOException {
+  private String list(Function<PrintStream, InspectionOutput> output, LogFilter filter)
+      throws IOException {
     ByteArrayOutputStream bytes = new ByteArrayOutputStream();
     InspectionOutput out = output.apply(new PrintStream(bytes, true, StandardCharsets.UTF_8));
     ProgressBar progress = new ProgressBar(new PrintStream(OutputStream.nullOutputStream()), false);
     new LogInspectionRun(
-            InspectionOutput.Task.LIST, InspectionOutput.Range.ALL, List.of(), out, progress)
+            InspectionOutput.Task.LIST, InspectionOutput.Range.ALL, filter, out, progress)
         .inspect(List.of(dir));
     return bytes.toString(StandardCharsets.UTF_8);
   }
