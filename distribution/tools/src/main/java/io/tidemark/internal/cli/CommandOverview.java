@@ -16,6 +16,12 @@ final class CommandOverview {
         node                 Run one node in the foreground.
         status               Show whether a cluster is healthy, and what to do if not.
 
+      Work with topics:
+        topics               List, describe, create, alter or delete topics.
+        groups               List or describe consumer groups, or reset their offsets.
+        produce              Write the lines of a file to a topic.
+        consume              Print the records of a topic.
+
       Inspect data:
         partition            Draw the logs of a partition's replicas, with their lag.
         machine              Show a state machine, or retry or discard a failed timer.
@@ -38,7 +44,7 @@ final class CommandOverview {
         help                 Show a command's options, as in 'tidemark help node'.
         completion           Print a script for tab completion in Bash and Zsh.
 
-      Manage topics with Apache Kafka's own tools, for example:
+      Run Apache Kafka's own tools against the Kafka port, for example:
         kafka-topics         Create, describe, change or delete topics.
 
       Measure and test Tidemark (only with the sources):

@@ -9,11 +9,15 @@ import io.tidemark.internal.cli.admin.ReleaseLockCommand;
 import io.tidemark.internal.cli.admin.RemoveMachineTypeCommand;
 import io.tidemark.internal.cli.admin.RestoreCommand;
 import io.tidemark.internal.cli.admin.StatusCommand;
+import io.tidemark.internal.cli.client.GroupsCommand;
+import io.tidemark.internal.cli.client.TopicsCommand;
 import io.tidemark.internal.cli.console.FailureFormatter;
 import io.tidemark.internal.cli.console.VersionProvider;
 import io.tidemark.internal.cli.demo.DemoCommand;
 import io.tidemark.internal.cli.log.LogCommand;
 import io.tidemark.internal.cli.quorum.QuorumCommand;
+import io.tidemark.internal.cli.records.ConsumeCommand;
+import io.tidemark.internal.cli.records.ProduceCommand;
 import io.tidemark.internal.text.EscapingPrinter;
 import java.util.ServiceLoader;
 import picocli.CommandLine;
@@ -33,6 +37,10 @@ import picocli.CommandLine.Command;
     subcommands = {
       NodeCommand.class,
       StatusCommand.class,
+      TopicsCommand.class,
+      GroupsCommand.class,
+      ProduceCommand.class,
+      ConsumeCommand.class,
       PartitionCommand.class,
       RaiseFeatureLevelCommand.class,
       HistoryCommand.class,

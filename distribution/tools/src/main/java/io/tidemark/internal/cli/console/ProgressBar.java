@@ -80,6 +80,13 @@ public final class ProgressBar {
     }
   }
 
+  /** Shows the progress of a step whose total is unknown. The caller limits the rate. */
+  public synchronized void showCount(String step, long done) {
+    out.print("\r" + done + " " + UntrustedText.escape(step));
+    out.flush();
+    isLineOpen = true;
+  }
+
   /** Returns how long after the last update this progress may be shown. */
   private long minIntervalNanos(long done) {
     if (isTerminal) {
