@@ -50,6 +50,7 @@ public final class MeasuringProcess implements AutoCloseable {
     List<String> command = new ArrayList<>(List.of(ServerProcesses.JAVA, "-Xms2g", "-Xmx2g"));
     command.add("-Dsun.misc.unsafe.memory.access=allow");
     command.add("--enable-native-access=ALL-UNNAMED");
+    command.add("-Dtidemark.home=" + System.getProperty("tidemark.home"));
     command.addAll(jvmOptions.apply(directory));
     command.addAll(options.nodeOptions());
     command.addAll(List.of("-cp", classPath, MeasuringMain.class.getName()));

@@ -167,7 +167,13 @@ final class Rows {
             "kafkaDelete",
             new Operation("deleting %s topics", TIME, List.of(20, 200)),
             (server, size) -> new KafkaTopicChanges(server, size, Change.DELETE),
-            2));
+            2),
+        new Row(
+            "kafkaConsole",
+            new Operation("loading and reading back %s lines", TIME, List.of(1_000_000)),
+            ConsoleRoundTrip::ofTidemark,
+            new Target(0.5, "Kafka's tools", ConsoleRoundTrip::ofKafka),
+            KAFKA_SECONDS));
   }
 
   private static Row kafka(String name, Operation operation, KafkaSide client, double maxRatio) {
