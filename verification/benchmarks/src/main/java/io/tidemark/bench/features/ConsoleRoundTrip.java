@@ -22,20 +22,30 @@ record ConsoleRoundTrip(KafkaServer server, Path input, String load, String read
   static Feature ofTidemark(Fixture fixture, int lines) throws Exception {
     String bootstrap = " --bootstrap " + fixture.clientAddress();
     return new ConsoleRoundTrip(
-        fixture.kafkaPort(),
-        fixture.textFile(lines),
-        "produce %s" + bootstrap,
-        "consume %s --to-end" + bootstrap);
+            fixture.kafkaPort(),
+            fixture.textFile(lines),
+            "produce %s" + bootstrap,
+            "consume %s --to-end" + bootstrap)
+        .warmedUp();
   }
 
   /** Naming the partition spares Kafka's consumer the time that it takes to join a group. */
   static Feature ofKafka(Fixture fixture, int lines) throws Exception {
     String common = " --topic %s --bootstrap-server " + fixture.kafkaBroker().address();
     return new ConsoleRoundTrip(
-        fixture.kafkaBroker(),
-        fixture.textFile(lines),
-        "kafka-console-producer" + common,
-        "kafka-console-consumer --partition 0 --offset earliest --max-messages " + lines + common);
+            fixture.kafkaBroker(),
+            fixture.textFile(lines),
+            "kafka-console-producer" + common,
+            "kafka-console-consumer --partition 0 --offset earliest --max-messages "
+                + lines
+                + common)
+        .warmedUp();
+  }
+
+  /** Warms up the server. A round takes so long that the row measures only one more. */
+  private Feature warmedUp() throws Exception {
+    measure(Metric.TIME);
+    return this;
   }
 
   @Override
@@ -60,6 +70,7 @@ record ConsoleRoundTrip(KafkaServer server, Path input, String load, String read
     List<String> command = new ArrayList<>(List.of(arguments.split(" ")));
     command.addFirst(Path.of(System.getProperty("tidemark.home"), "bin", "tidemark").toString());
     Path errors = input.resolveSibling("errors.txt");
+    long startNanos = System.nanoTime();
     Process process =
         new ProcessBuilder(command)
             .redirectInput(input.toFile())
@@ -69,5 +80,6 @@ record ConsoleRoundTrip(KafkaServer server, Path input, String load, String read
     if (process.waitFor() != 0) {
       throw new IOException(arguments + " failed: " + Files.readString(errors));
     }
+    System.err.println(command.get(1) + ": " + Metric.TIME.format(System.nanoTime() - startNanos));
   }
 }

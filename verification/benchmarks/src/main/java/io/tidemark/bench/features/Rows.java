@@ -173,7 +173,7 @@ final class Rows {
             new Operation("loading and reading back %s lines", TIME, List.of(1_000_000)),
             ConsoleRoundTrip::ofTidemark,
             new Target(0.5, "Kafka's tools", ConsoleRoundTrip::ofKafka),
-            KAFKA_SECONDS));
+            0));
   }
 
   private static Row kafka(String name, Operation operation, KafkaSide client, double maxRatio) {

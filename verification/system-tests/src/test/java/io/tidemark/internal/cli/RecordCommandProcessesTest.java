@@ -122,6 +122,22 @@ class RecordCommandProcessesTest {
   }
 
   @Test
+  void consume_from_the_end_waits_for_a_new_record_and_skips_the_old_ones() throws Exception {
+    CLUSTER.createTopic("news", 2);
+
+    // The records are repeated, because nothing tells when the consumer has found the end.
+    CommandResult result =
+        run(
+            """
+            echo old | ./tidemark produce news
+            (./tidemark consume news --from end --count 1; touch done) &
+            until [ -e done ]; do echo new; sleep 0.2; done | ./tidemark produce news
+            """);
+
+    assertThat(result.output()).isEqualTo("new\n");
+  }
+
+  @Test
   void after_ctrl_c_the_summary_names_exactly_the_stored_lines() throws Exception {
     CLUSTER.createTopic("interrupted", 1);
     Process load =
