@@ -79,6 +79,9 @@ class ArchitectureTest {
               "internal.protocol.codec.CborCodec",
               "parses bytes in memory; catches Jackson's IOException"),
           Map.entry(
+              "management.internal.status.Figure",
+              "parses a number in memory; declares Jackson's IOException"),
+          Map.entry(
               "internal.log.read.BatchReader",
               "reads for several threads; passes on an IOException"),
           Map.entry(
