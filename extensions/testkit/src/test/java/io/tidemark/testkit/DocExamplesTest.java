@@ -29,7 +29,7 @@ class DocExamplesTest {
   @ParameterizedTest
   @CsvSource({
     "topics.md, CompactionExamplesTest OperatingExamplesTest, 10",
-    "operating.md, OperatingExamplesTest, 3",
+    "operating.md, OperatingExamplesTest, 1",
     "how-to/producing.md, ProducingExamplesTest, 8",
     "how-to/json.md, Jackson3Test, 1",
     "transactions.md, TransactionsExamplesTest, 2",

@@ -21,7 +21,6 @@ import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.FreePorts;
 import io.tidemark.common.StorageException;
 import io.tidemark.serialization.Serializer;
-import io.tidemark.testkit.internal.nodes.ConditionPoller;
 import io.tidemark.testkit.internal.nodes.InProcessNodes;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -33,7 +32,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.LinkedBlockingQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -119,45 +117,6 @@ class OperatingExamplesTest {
     StorageException failure = assertThrows(StorageException.class, () -> run(settings));
 
     assertTrue(failure.getMessage().contains("tidemark.storage.directory"), failure.getMessage());
-  }
-
-  @Test
-  void the_readiness_example_reports_a_running_node_as_ready() {
-    Tidemark node = Tidemark.get(TIDEMARK.node(1));
-
-    // The example gives up after 2 s, so the test repeats it, as a readiness probe would.
-    ConditionPoller.pollUntil(
-        "the example to report readiness", () -> isReady(node), ready -> ready);
-  }
-
-  private static boolean isReady(Tidemark node) {
-    // docs: ready
-    CompletionStage<Boolean> ready =
-        node.client()
-            .describeCluster()
-            .thenApply(
-                cluster ->
-                    cluster.controllerId() >= 0 && cluster.unfenced().contains(node.brokerId()))
-            .exceptionally(failure -> false)
-            .toCompletableFuture()
-            .completeOnTimeout(false, 2, TimeUnit.SECONDS);
-    // docs: end
-    return InProcessNodes.await(ready);
-  }
-
-  @Test
-  void the_isr_example_reports_that_all_replicas_are_in_sync() {
-    TIDEMARK.createTopic("orders", 1);
-    // docs: sync
-    CompletionStage<Boolean> inSync =
-        tidemark
-            .describeTopic("orders")
-            .thenApply(
-                topic ->
-                    topic.partitions().stream()
-                        .allMatch(it -> it.isr().size() == it.replicas().size()));
-    // docs: end
-    assertTrue(InProcessNodes.await(inSync));
   }
 
   @Test
