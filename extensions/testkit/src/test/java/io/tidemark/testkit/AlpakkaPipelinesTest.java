@@ -100,7 +100,7 @@ class AlpakkaPipelinesTest {
   /** Drains as soon as the last line has entered the stream, while writes are still pending. */
   private void assertDrainsCompletely(Consumer.DrainingControl<Done> control) throws Exception {
     assertThat(unread.await(1, TimeUnit.MINUTES)).isTrue();
-    await(control.drainAndShutdown());
+    await(control.drainAndShutdown(Runnable::run));
 
     assertThat(TIDEMARK.read(words, Deserializer.string(), IsolationLevel.READ_COMMITTED))
         .containsExactly("tea", "two", "coffees", "cake");

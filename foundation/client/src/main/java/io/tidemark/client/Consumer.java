@@ -20,6 +20,7 @@ import io.tidemark.internal.text.EscapingLogger;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 
@@ -102,6 +103,14 @@ public final class Consumer {
      */
     public CompletionStage<T> drainAndShutdown() {
       return control.drainAndShutdown(streamCompletion);
+    }
+
+    /**
+     * Like {@link #drainAndShutdown()}, but completes the stage on the executor, as in Alpakka
+     * Kafka.
+     */
+    public CompletionStage<T> drainAndShutdown(Executor executor) {
+      return drainAndShutdown().whenCompleteAsync((_, _) -> {}, executor);
     }
   }
 

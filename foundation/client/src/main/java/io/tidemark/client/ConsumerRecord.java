@@ -60,10 +60,7 @@ public record ConsumerRecord<K, V>(
    * reading it does not affect other readers.
    */
   public Optional<Header> lastHeader(String name) {
-    return headers.reversed().stream()
-        .filter(header -> name.equals(header.key()))
-        .findFirst()
-        .map(it -> it.value() == null ? it : new Header(name, it.value().duplicate()));
+    return RecordHeaders.last(headers, name);
   }
 
   /**
