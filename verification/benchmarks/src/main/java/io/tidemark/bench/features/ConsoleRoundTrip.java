@@ -80,6 +80,7 @@ record ConsoleRoundTrip(KafkaServer server, Path input, String load, String read
     if (process.waitFor() != 0) {
       throw new IOException(arguments + " failed: " + Files.readString(errors));
     }
-    System.err.println(command.get(1) + ": " + Metric.TIME.format(System.nanoTime() - startNanos));
+    double nanos = (double) (System.nanoTime() - startNanos);
+    System.err.println(command.get(1) + ": " + Metric.TIME.format(nanos));
   }
 }
