@@ -27,6 +27,8 @@ import java.util.concurrent.TimeoutException;
  */
 public record ClusterConnection(ActorSystem system, TidemarkClient client)
     implements AutoCloseable {
+  static final String LOGIN_VARIABLE = "TIDEMARK_LOGIN";
+
   private static final Duration FIRST_RESPONSE_TIMEOUT = Duration.ofSeconds(15);
 
   static ClusterConnection open(List<String> bootstrap, Config settings) throws IOException {
@@ -72,7 +74,7 @@ public record ClusterConnection(ActorSystem system, TidemarkClient client)
           "%s. The command connects with --bootstrap, and authenticates with --tls or the variable %s"
               .formatted(
                   String.join(". ", failures.stream().map(CompletableFuture::join).toList()),
-                  ConnectionOptions.LOGIN_VARIABLE));
+                  LOGIN_VARIABLE));
     }
   }
 

@@ -1,5 +1,7 @@
 package io.tidemark.internal.cli.client;
 
+import static io.tidemark.internal.cli.client.ClusterConnection.LOGIN_VARIABLE;
+
 import com.typesafe.config.Config;
 import com.typesafe.config.ConfigFactory;
 import com.typesafe.config.ConfigParseOptions;
@@ -18,8 +20,6 @@ import picocli.CommandLine.Option;
  * takes a secret, because other users of the host can see a command's arguments.
  */
 public final class ConnectionOptions {
-  static final String LOGIN_VARIABLE = "TIDEMARK_LOGIN";
-
   @Option(
       names = "--bootstrap",
       required = true,
