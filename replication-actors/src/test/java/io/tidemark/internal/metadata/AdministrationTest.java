@@ -138,7 +138,7 @@ class AdministrationTest {
     assertEquals(TopicConfig.UNLIMITED, config().retentionMs());
     succeeds(new AlterTopicConfigs("orders", Map.of(), List.of("cleanup-policy"), false));
     assertEquals(1_000, config().retentionMs());
-    changesNothing(ErrorCode.INVALID_CONFIG, set("message.timestamp.type", "LogAppendTime"));
+    changesNothing(ErrorCode.INVALID_CONFIG, set("message.timestamp.kind", "LogAppendTime"));
   }
 
   @Test
