@@ -15,6 +15,7 @@ import io.tidemark.internal.backup.archive.ObjectUpload;
 import io.tidemark.internal.backup.archive.format.ArchivedObject;
 import io.tidemark.internal.backup.archive.format.ObjectName;
 import io.tidemark.internal.backup.archive.format.PartitionFolder;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.context.BackupSettings;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.log.LogState;
@@ -30,6 +31,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.function.Predicate;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -43,7 +45,17 @@ class SlowStoreBackupTest {
   private static final long MINUTE_MS = 60_000;
   private static final long UPLOAD_INTERVAL_MS = 5 * MINUTE_MS;
 
-  private final MemoryStore store = new MemoryStore();
+  private Predicate<String> refusesListing = _ -> false;
+  private final MemoryStore store =
+      new MemoryStore() {
+        @Override
+        public List<String> list(String folder, String after, int limit) {
+          if (refusesListing.test(folder)) {
+            throw new ObjectStoreException("SlowDown", null);
+          }
+          return super.list(folder, after, limit);
+        }
+      };
   private final ScriptedCluster cluster = new ScriptedCluster(store);
   private final Map<PartitionId, Long> uploadedOffsets = new HashMap<>();
   private final List<PartitionId> busy = new ArrayList<>();
@@ -201,6 +213,25 @@ class SlowStoreBackupTest {
         .as("22 uploads, after merging")
         .hasSizeLessThan(14);
     assertThat(cluster.backups().getFirst().timeMs()).isGreaterThan(45 * MINUTE_MS);
+  }
+
+  @Test
+  @Tag("long")
+  void the_backups_that_have_waited_for_a_failing_store_complete_when_it_works_again() {
+    startWithRetention(DAYS.toMillis(7));
+    run(30_000, cluster);
+    // One check looks at fewer partitions than these.
+    List<PartitionId> orders = createTopic("orders", 2_000, Map.of());
+    orders.forEach(this::upload);
+    refusesListing = folder -> folder.contains(orders.getFirst().topicId().toString());
+    run(10 * MINUTE_MS, cluster);
+
+    refusesListing = _ -> false;
+    run(20_000, cluster);
+
+    assertEquals("", cluster.problem());
+    assertThat(cluster.backups().getLast().timeMs()).isGreaterThan(10 * MINUTE_MS);
+    assertThat(cluster.catalog.listPartial(cluster.image.clusterId())).isEmpty();
   }
 
   @Test

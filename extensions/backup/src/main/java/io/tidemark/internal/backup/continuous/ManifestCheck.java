@@ -20,6 +20,8 @@ import org.jspecify.annotations.Nullable;
  * partition therefore needs no request, and the others are listed in parallel. The listings come in
  * groups of growing size, and stop at the first group with a partition that waits for its upload,
  * because the manifest cannot complete then.
+ *
+ * <p>Invariant: when a call returns, it has tried to write each manifest that lacks no partition.
  */
 final class ManifestCheck {
   private static final int GROUP_GROWTH = 8;
@@ -58,10 +60,8 @@ final class ManifestCheck {
     for (PendingManifest manifest : manifests) {
       skipIdlePartitions(manifest);
       listUntilWaiting(manifest, currentImage);
-      if (manifest.tryComplete(catalog, lastBackup)) {
+      if (tryComplete(manifest)) {
         newestComplete = manifest;
-        lastBackup = manifest.manifest();
-        distrusted.trustAllIn(lastBackup, catalog);
       }
     }
     return newestComplete;
@@ -74,12 +74,38 @@ final class ManifestCheck {
     return isCutShort;
   }
 
-  /** Lists all of the manifest's missing partitions, and writes the topics that are complete. */
-  void writePartial(PendingManifest manifest) {
-    if (!manifest.hasTriedPartial()) {
-      list(manifest, manifest.unlistedPartitions(Integer.MAX_VALUE));
+  /**
+   * Lists all of the manifest's missing partitions. That can complete it and later manifests, of
+   * which the newest is returned. Otherwise, this writes its complete topics, and returns null.
+   */
+  @Nullable PendingManifest writeCompleteOrPartial(PendingManifest manifest) {
+    if (manifest.hasTriedPartial()) {
+      return null;
+    }
+    list(manifest, manifest.unlistedPartitions(Integer.MAX_VALUE));
+    PendingManifest newestComplete = null;
+    for (PendingManifest each : manifestsFrom(manifest)) {
+      if (tryComplete(each)) {
+        newestComplete = each;
+      }
+    }
+    if (newestComplete == null) {
       manifest.writePartial(catalog);
     }
+    return newestComplete;
+  }
+
+  private boolean tryComplete(PendingManifest manifest) {
+    if (!manifest.tryComplete(catalog, lastBackup)) {
+      return false;
+    }
+    lastBackup = manifest.manifest();
+    distrusted.trustAllIn(lastBackup, catalog);
+    return true;
+  }
+
+  private List<PendingManifest> manifestsFrom(PendingManifest first) {
+    return manifests.subList(manifests.indexOf(first), manifests.size());
   }
 
   private void skipIdlePartitions(PendingManifest manifest) {
@@ -107,8 +133,7 @@ final class ManifestCheck {
 
   /** Lists the partitions in parallel, and records the findings in this and all later manifests. */
   private void list(PendingManifest manifest, List<PartitionId> partitions) {
-    List<PendingManifest> fromHere =
-        manifests.subList(manifests.indexOf(manifest), manifests.size());
+    List<PendingManifest> fromHere = manifestsFrom(manifest);
     UUID cluster = manifest.manifest().backup().clusterId();
     List<List<Finding>> findings =
         parallel.map(

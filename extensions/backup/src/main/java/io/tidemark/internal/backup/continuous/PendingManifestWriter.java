@@ -199,7 +199,8 @@ final class PendingManifestWriter {
           if (complete == null && isStuck) {
             // Save a partial backup. Take a manifest from the middle of the queue, whose records
             // the healthy leaders have had time to upload.
-            check.writePartial(manifests.get(Math.max(0, manifests.size() / 2 - 1)));
+            complete =
+                check.writeCompleteOrPartial(manifests.get(Math.max(0, manifests.size() / 2 - 1)));
           }
           return new CheckResult(previousBackup, complete, check.isCutShort());
         },
