@@ -1,5 +1,6 @@
 package io.tidemark.internal.channel;
 
+import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -19,8 +20,9 @@ import java.util.function.Consumer;
  * client uses one connection for everything, so pausing that connection would also delay its
  * heartbeats and commits. Instead, writes and reads wait in separate queues.
  *
- * <p>Invariant: each request gets one response, and no records wait in memory for the read quota.
- * Only the connection's thread may pass requests.
+ * <p>Invariant: each request gets one response, and no records wait in memory for the read quota. A
+ * waiting request ends with its connection, unless it is a write without acknowledgement. Only the
+ * connection's thread may pass requests.
  */
 final class ReplicaRequestThrottle {
   private final QuotaPacer writePacer;
@@ -65,13 +67,46 @@ final class ReplicaRequestThrottle {
     if (writes.isClear()) {
       writeNow(request, bytes, respond);
     } else {
-      // The write also runs after a disconnection, because a producer without acks does not wait.
-      writes.add(
+      long queuedNanos = loop.nowNanos();
+      enqueue(
+          writes,
+          request,
+          respond,
           endTurn -> {
             endTurn.run();
-            writeNow(request, bytes, respond);
+            writeNow(minusWait(request, loop.nowNanos() - queuedNanos), bytes, respond);
           });
     }
+  }
+
+  /**
+   * Shortens the timeouts of commands, so that the leader starts none whose caller has given up.
+   */
+  private static ReplicaRequest<?> minusWait(ReplicaRequest<?> request, long waitNanos) {
+    return request instanceof SessionRequest commands ? commands.minusElapsed(waitNanos) : request;
+  }
+
+  /**
+   * Queues a request's turn, which is skipped if the client leaves meanwhile. The client repeats
+   * such a request on its next connection, where newer writes could overtake the first copy. A
+   * producer without acknowledgements repeats nothing, so its writes keep their turns.
+   */
+  private void enqueue(
+      QuotaQueue queue,
+      ReplicaRequest<?> request,
+      Consumer<ReplicaResponse> respond,
+      Consumer<Runnable> turn) {
+    queue.add(
+        endTurn -> {
+          if (isConnected.getAsBoolean()
+              || (request instanceof ProduceRequest produce && produce.acks() == Acks.NONE)) {
+            turn.accept(endTurn);
+          } else {
+            endTurn.run();
+            respond.accept(
+                request.errorResponse(ErrorCode.REQUEST_TIMED_OUT, "the client has left"));
+          }
+        });
   }
 
   private void writeNow(ReplicaRequest<?> request, int bytes, Consumer<ReplicaResponse> respond) {
@@ -90,17 +125,12 @@ final class ReplicaRequestThrottle {
           if (bytesOf(response) == 0 || reads.isClear()) {
             deliver(response, respond);
           } else {
-            reads.add(endTurn -> fetchAgain(fetch, respond, endTurn));
+            enqueue(reads, fetch, respond, endTurn -> fetchAgain(fetch, respond, endTurn));
           }
         });
   }
 
   private void fetchAgain(FetchRequest fetch, Consumer<ReplicaResponse> respond, Runnable endTurn) {
-    if (!isConnected.getAsBoolean()) {
-      endTurn.run();
-      respond.accept(fetch.errorResponse(ErrorCode.REQUEST_TIMED_OUT, "the client has left"));
-      return;
-    }
     read(
         limit(fetch, /* maxWaitMs= */ 0),
         response -> {
@@ -111,7 +141,10 @@ final class ReplicaRequestThrottle {
 
   /** Serves a query of a state machine. A watch can wait for long, so its turn ends at once. */
   private void query(ReplicaRequest<?> query, Consumer<ReplicaResponse> respond) {
-    reads.add(
+    enqueue(
+        reads,
+        query,
+        respond,
         endTurn -> {
           endTurn.run();
           read(query, response -> deliver(response, respond));

@@ -2,11 +2,13 @@ package io.tidemark.internal.channel;
 
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
+import static java.util.concurrent.TimeUnit.SECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.typesafe.config.ConfigFactory;
 import io.tidemark.common.Acks;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.protocol.CommandTimeouts;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.replica.FetchRequest;
 import io.tidemark.internal.protocol.replica.FetchResponse;
@@ -14,6 +16,7 @@ import io.tidemark.internal.protocol.replica.ListOffsetsRequest;
 import io.tidemark.internal.protocol.replica.ProduceRequest;
 import io.tidemark.internal.protocol.replica.ReplicaRequest;
 import io.tidemark.internal.protocol.replica.ReplicaResponse;
+import io.tidemark.internal.protocol.replica.SessionRequest;
 import io.tidemark.internal.security.ClientQuotas;
 import io.tidemark.internal.security.PrincipalQuota;
 import java.nio.ByteBuffer;
@@ -46,6 +49,7 @@ class ReplicaRequestThrottleTest implements QuotaQueue.Loop {
   private boolean isConnected = true;
   private final List<Timer> timers = new ArrayList<>();
   private final Map<Integer, Integer> bytesByPartition = new HashMap<>();
+  private final List<ReplicaRequest<?>> served = new ArrayList<>();
   private final ReplicaRequestThrottle throttle =
       new ReplicaRequestThrottle(quota, this, () -> isConnected, this::serve);
 
@@ -72,6 +76,7 @@ class ReplicaRequestThrottleTest implements QuotaQueue.Loop {
 
   /** Fills each fetch with at least one batch, except that the idle partition never responds. */
   private void serve(ReplicaRequest<?> request, Consumer<ReplicaResponse> respond) {
+    served.add(request);
     if (!(request instanceof FetchRequest fetch)) {
       respond.accept(request.errorResponse(ErrorCode.NONE, ""));
     } else if (fetch.partition().partition() != IDLE_PARTITION) {
@@ -160,5 +165,45 @@ class ReplicaRequestThrottleTest implements QuotaQueue.Loop {
 
     assertThat(fetches).allMatch(CompletableFuture::isDone);
     assertThat(quota.newReadPacer().delayNanos(nowNanos)).isZero();
+  }
+
+  @Test
+  void of_the_waiting_writes_of_a_closed_connection_only_those_without_acks_are_written() {
+    var _ = write(3_000);
+    var acknowledged = write(6);
+    var commands = send(commandsWithTimeouts(60), 6);
+    var unacknowledged = new ProduceRequest(partition(1), Acks.NONE, ByteBuffer.allocate(6));
+    var _ = send(unacknowledged, 6);
+    served.clear();
+
+    isConnected = false;
+    advance(10_000);
+
+    assertThat(served).containsExactly(unacknowledged);
+    assertThat(List.of(acknowledged, commands))
+        .allMatch(it -> it.resultNow().error() == ErrorCode.REQUEST_TIMED_OUT);
+  }
+
+  @Test
+  void the_wait_for_the_write_quota_counts_against_the_timeouts_of_commands() {
+    var _ = write(11_000);
+    var _ = send(commandsWithTimeouts(5, 60), 6);
+
+    advance(20_000);
+
+    CommandTimeouts timesLeft = ((SessionRequest.RunCommands) served.getLast()).timesLeft();
+    assertThat(timesLeft.hasExpired(0, /* elapsedNanos= */ 0)).isTrue();
+    assertThat(timesLeft.hasExpired(1, /* elapsedNanos= */ 0)).isFalse();
+  }
+
+  private static SessionRequest.RunCommands commandsWithTimeouts(int... seconds) {
+    return new SessionRequest.RunCommands(
+        partition(0),
+        /* session= */ 1,
+        /* secret= */ 1,
+        /* firstSequence= */ 0,
+        /* acknowledgedBelow= */ 0,
+        CommandTimeouts.of(seconds.length, i -> SECONDS.toNanos(seconds[i])),
+        ByteBuffer.allocate(0));
   }
 }
