@@ -188,9 +188,11 @@ class TidemarkSettingsTest {
                 "10737418240"));
   }
 
-  @Test
-  void a_topic_default_that_is_changed_under_both_names_is_rejected() {
-    Config config = config("tidemark.topic-defaults { retention.ms = 5, retention-time = 7 d }");
+  @ParameterizedTest
+  @ValueSource(strings = {"7 d", "unlimited"})
+  void a_topic_default_that_is_given_under_both_names_is_rejected(String time) {
+    Config config =
+        config("tidemark.topic-defaults { retention.ms = 5, retention-time = %s }".formatted(time));
 
     assertThatThrownBy(() -> TidemarkSettings.from(config))
         .hasMessageContaining("either this or retention-time");

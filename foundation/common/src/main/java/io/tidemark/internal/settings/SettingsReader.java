@@ -79,6 +79,12 @@ public final class SettingsReader {
     }
   }
 
+  /** Returns whether the value is a library's default, which the application has not replaced. */
+  public boolean isFromReferenceConf(String path) {
+    return config.hasPath(path)
+        && "reference.conf".equals(config.getValue(path).origin().resource());
+  }
+
   /** Reads all settings below a path as strings, keyed by their relative paths. */
   public Map<String, String> getStringMap(String path) {
     Map<String, String> values = new HashMap<>();
