@@ -150,12 +150,21 @@ final class BackupExpiry {
       List<Backup> group = old.subList(from, Math.min(old.size(), from + MANIFESTS_AT_ONCE));
       List<Optional<BackupManifest>> deleted =
           parallel.map(group, it -> Optional.ofNullable(catalog.readIfIntact(it)));
-      parallel.forEach(group, catalog::delete);
-      // Another cluster may have just pinned this backup for a restore. It pins before it reads the
-      // manifest, so either it notices the deletion, or this check sees the pin and puts the
-      // manifest back.
-      if (constraints.lowestPinnedBackupId(last) < keptId) {
-        parallel.forEach(deleted, it -> it.ifPresent(catalog::write));
+      boolean isPinned;
+      try {
+        parallel.forEach(group, catalog::delete);
+      } finally {
+        // Another cluster may have just pinned one of these backups for a restore. It pins before
+        // it
+        // reads the manifest, so either it notices the deletion, or this check sees the pin and
+        // puts
+        // the manifest back. One failed deletion does not undo the others.
+        isPinned = constraints.lowestPinnedBackupId(last) < keptId;
+        if (isPinned) {
+          parallel.forEach(deleted, it -> it.ifPresent(catalog::write));
+        }
+      }
+      if (isPinned) {
         return new Result(from, null);
       }
     }

@@ -1,11 +1,13 @@
 package io.tidemark.internal.backup.continuous;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 
 import io.tidemark.common.Backup;
 import io.tidemark.internal.backup.ScriptedCluster;
 import io.tidemark.internal.backup.archive.MemoryStore;
 import io.tidemark.internal.backup.archive.store.ObjectStore;
+import io.tidemark.internal.backup.archive.store.ObjectStoreException;
 import io.tidemark.internal.backup.catalog.BackupCatalog;
 import io.tidemark.internal.backup.catalog.BackupExpiryConstraints;
 import io.tidemark.internal.backup.catalog.BackupManifest;
@@ -80,5 +82,25 @@ class BackupExpiryTest {
         };
 
     assertEquals(100, oldestAfterExpiry(racing));
+  }
+
+  @Test
+  void a_restore_that_begins_during_the_expiry_keeps_its_backup_if_another_deletion_fails() {
+    Backup pinned = catalog.list(CLUSTER).getFirst();
+    MemoryStore failing =
+        new MemoryStore(store) {
+          @Override
+          public void delete(String name) {
+            if (!catalog.list(CLUSTER).contains(pinned)) {
+              throw new ObjectStoreException("SlowDown", null);
+            }
+            constraints.pin(READER, pinned);
+            super.delete(name);
+          }
+        };
+
+    assertThrows(ObjectStoreException.class, () -> oldestAfterExpiry(failing));
+
+    assertEquals(100, oldestAfterExpiry(store));
   }
 }
