@@ -1,8 +1,6 @@
 package io.tidemark.internal.security;
 
-import static java.util.concurrent.TimeUnit.SECONDS;
 
-import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * Measures one principal's requests, written bytes and read bytes per second, across all its
@@ -14,44 +12,17 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 public final class PrincipalQuota {
 
-  /** The longest idle time for which a client earns credit. */
-  private static final long MAX_CREDIT_NANOS = SECONDS.toNanos(1);
-
   /** The allowed amounts per second, where 0 means no limit. */
   record Rates(long bytesIn, long bytesOut, long requests) {}
 
-  /**
-   * Tracks the usage against one rate.
-   *
-   * @param withinRateAtNanos the time from which the usage so far is within the rate. An idle
-   *     client earns credit for at most one second
-   */
-  record Meter(long rate, AtomicLong withinRateAtNanos) {
-    Meter(long rate, long now) {
-      this(rate, new AtomicLong(now - MAX_CREDIT_NANOS));
-    }
-
-    void add(long amount, long now) {
-      if (rate > 0) {
-        long costNanos = SECONDS.toNanos(amount) / rate;
-        withinRateAtNanos.updateAndGet(
-            previousNanos -> now + Math.max(previousNanos - now, -MAX_CREDIT_NANOS) + costNanos);
-      }
-    }
-
-    long throttleNanos(long now) {
-      return rate == 0 ? 0 : Math.max(0, withinRateAtNanos.get() - now);
-    }
-  }
-
-  private volatile Meter bytesIn;
-  private volatile Meter bytesOut;
-  private final Meter requests;
+  private volatile QuotaMeter bytesIn;
+  private volatile QuotaMeter bytesOut;
+  private final QuotaMeter requests;
 
   PrincipalQuota(Rates rates, long now) {
-    this.bytesIn = new Meter(rates.bytesIn(), now);
-    this.bytesOut = new Meter(rates.bytesOut(), now);
-    this.requests = new Meter(rates.requests(), now);
+    this.bytesIn = new QuotaMeter(rates.bytesIn(), now);
+    this.bytesOut = new QuotaMeter(rates.bytesOut(), now);
+    this.requests = new QuotaMeter(rates.requests(), now);
   }
 
   /**
@@ -60,10 +31,10 @@ public final class PrincipalQuota {
    */
   void updateByteRates(Rates rates, long now) {
     if (rates.bytesIn() != bytesIn.rate()) {
-      bytesIn = new Meter(rates.bytesIn(), now);
+      bytesIn = new QuotaMeter(rates.bytesIn(), now);
     }
     if (rates.bytesOut() != bytesOut.rate()) {
-      bytesOut = new Meter(rates.bytesOut(), now);
+      bytesOut = new QuotaMeter(rates.bytesOut(), now);
     }
   }
 

@@ -20,11 +20,11 @@ public final class QuotaPacer {
    */
   private static final long MAX_FIRST_DELAY_NANOS = SECONDS.toNanos(10);
 
-  private final Supplier<PrincipalQuota.Meter> meter;
+  private final Supplier<QuotaMeter> meter;
   private boolean hasBegun;
   private long notBeforeNanos;
 
-  QuotaPacer(Supplier<PrincipalQuota.Meter> meter) {
+  QuotaPacer(Supplier<QuotaMeter> meter) {
     this.meter = meter;
   }
 
@@ -56,7 +56,7 @@ public final class QuotaPacer {
 
   /** Counts transferred bytes, and begins the delay that pays for the principal's usage so far. */
   public void record(long bytes, long now) {
-    PrincipalQuota.Meter current = meter.get();
+    QuotaMeter current = meter.get();
     current.add(bytes, now);
     hasBegun = true;
     notBeforeNanos = now + current.throttleNanos(now);
