@@ -66,7 +66,8 @@ class RecordCommandProcessesTest {
     CommandResult result =
         run(
             """
-            lines() { seq -f %0200.0f 1000000; }
+            padding=$(head -c 194 /dev/zero | tr -c x x)
+            lines() { seq 1000000 | sed "s/$/$padding/"; }
             lines | ./tidemark produce large && ./tidemark consume large --to-end | cmp - <(lines)
             """);
 
