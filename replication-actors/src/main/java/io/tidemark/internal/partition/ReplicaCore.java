@@ -335,8 +335,7 @@ public final class ReplicaCore {
   /** Starts filling the log from a backup, while the partition has no leader. */
   private void beginRestore(RestoreState restore, ReplicaStep step) {
     var restoringRole =
-        new RestoringRole(
-            restore, writer(), node.throttle().restores(), node.diskSpace(), requestIds);
+        new RestoringRole(restore, writer(), node.throttle(), node.diskSpace(), requestIds);
     role = restoringRole;
     restoringRole.handleTimePassed(step);
   }

@@ -14,6 +14,7 @@ import io.tidemark.internal.replication.LogWriter;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaStep;
 import io.tidemark.internal.replication.throttle.CatchUpScheduler;
+import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.retry.Backoff;
 import io.tidemark.internal.retry.RequestIdGenerator;
 import io.tidemark.internal.retry.RetryState;
@@ -25,11 +26,15 @@ import org.jspecify.annotations.Nullable;
  * has no leader. It downloads the next part while the disk writes the previous one, and retries
  * failed reads with a backoff. Only a few replicas of a node restore at a time, which bounds their
  * memory usage.
+ *
+ * <p>The partition's size is unknown until its objects are listed. A replica therefore begins with
+ * one of the node's many small turns, and queues for one of the few large turns only if a read
+ * reports that it needs one. It never has both.
  */
 final class RestoringRole implements ReplicaRole.Active {
 
   private final LogWriter writer;
-  private final CatchUpScheduler scheduler;
+  private final ReplicationThrottle throttle;
   private final Supplier<ReplicaInput.DiskSpace> disk;
   private final RetryState pendingRead;
 
@@ -45,6 +50,7 @@ final class RestoringRole implements ReplicaRole.Active {
 
   private boolean complete;
   private boolean hasTurn;
+  private boolean needsLargeTurn;
 
   /** The last read, if it has failed. */
   private ReplicaInput.@Nullable BackupRead failedRead;
@@ -52,19 +58,19 @@ final class RestoringRole implements ReplicaRole.Active {
   RestoringRole(
       RestoreState source,
       LogWriter writer,
-      CatchUpScheduler scheduler,
+      ReplicationThrottle throttle,
       Supplier<ReplicaInput.DiskSpace> disk,
       RequestIdGenerator ids) {
     this.source = source;
     this.writer = writer;
-    this.scheduler = scheduler;
+    this.throttle = throttle;
     this.disk = disk;
     this.pendingRead = new RetryState(ids);
   }
 
   /**
-   * Handles the result of a download: the next event to write, the end of the backup, or a failure,
-   * which is retried after a backoff.
+   * Handles the result of a download: the next event to write, the end of the backup, the need for
+   * a large turn, or a failure, which is retried after a backoff.
    */
   void handleBackupRead(ReplicaInput.BackupRead read, ReplicaStep step) {
     if (!pendingRead.awaitsResponse(read.requestId())) {
@@ -78,8 +84,11 @@ final class RestoringRole implements ReplicaRole.Active {
     }
     failedRead = read.failure() == null ? null : read;
     unwritten = read.event();
-    complete = failedRead == null && unwritten == null;
-    if (unwritten == null) {
+    complete = failedRead == null && unwritten == null && !read.needsLargeTurn();
+    if (read.needsLargeTurn()) {
+      releaseTurn();
+      needsLargeTurn = true;
+    } else if (unwritten == null) {
       releaseTurn();
       pendingRead.retryAt(step.now() + MILLISECONDS.toNanos(backoffMs.nextDelay()));
     }
@@ -104,7 +113,7 @@ final class RestoringRole implements ReplicaRole.Active {
       unwritten = null;
     }
     if (mayRead() && pendingRead.isDue(step.now())) {
-      pendingRead.retryAt(scheduler.requestTurn(this, step.now()));
+      pendingRead.retryAt(scheduler().requestTurn(this, step.now()));
       hasTurn = pendingRead.isDue(step.now());
       String diskFullReason = disk.get().rejectionReason();
       if (pendingRead.isDue(step.now()) && diskFullReason != null) {
@@ -115,10 +124,17 @@ final class RestoringRole implements ReplicaRole.Active {
       } else if (pendingRead.isDue(step.now())) {
         step.add(
             new ReplicaEffect.ReadBackup(
-                pendingRead.beginAttempt(NEVER), source, writer.withInFlight()));
+                pendingRead.beginAttempt(NEVER),
+                source,
+                writer.withInFlight(),
+                /* isSmallTurn= */ !needsLargeTurn));
         source = null;
       }
     }
+  }
+
+  private CatchUpScheduler scheduler() {
+    return needsLargeTurn ? throttle.largeRestores() : throttle.smallRestores();
   }
 
   /**
@@ -163,7 +179,7 @@ final class RestoringRole implements ReplicaRole.Active {
   /** Gives up the permission to download, so that another replica of the node can have it. */
   void releaseTurn() {
     hasTurn = false;
-    scheduler.releaseTurn(this);
+    scheduler().releaseTurn(this);
   }
 
   @Override

@@ -62,7 +62,8 @@ public final class CompactedPartition {
               limits.fromLeaders(),
               limits.largeLagTurns(),
               limits.smallLagTurns(),
-              limits.restores(),
+              limits.largeRestores(),
+              limits.smallRestores(),
               new CompactionPermit(sizes),
               limits.reassignments(),
               limits.retries());

@@ -89,6 +89,7 @@ public final class SimulatedBroker {
             new CatchUpScheduler(sim.topology.catchUps()),
             new CatchUpScheduler(sim.topology.catchUps()),
             new CatchUpScheduler(sim.topology.catchUps()),
+            new CatchUpScheduler(sim.topology.catchUps()),
             new CompactionPermit(sim.compaction.drawCompactorSizes()),
             new TokenBucket(0),
             new FetchRetryPacer());

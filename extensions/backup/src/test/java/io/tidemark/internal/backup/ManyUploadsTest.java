@@ -28,12 +28,14 @@ import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.producer.ProducerStates;
 import io.tidemark.internal.memory.MemoryBudget;
 import io.tidemark.internal.memory.MemoryCategory;
+import io.tidemark.internal.partition.model.ReplicaInput;
 import io.tidemark.internal.protocol.PartitionId;
 import io.tidemark.internal.protocol.controller.BackupCheck;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.RestoreState;
 import io.tidemark.internal.record.RecordBatchBuilder;
 import io.tidemark.internal.record.encoding.Crc32cCombiner;
+import io.tidemark.internal.replication.ReplicaEffect;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -49,6 +51,7 @@ import org.junit.jupiter.api.Assertions;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** A quiet log uploads one record at a time, and the controller merges the objects. */
@@ -195,6 +198,37 @@ class ManyUploadsTest extends StubBackupPort {
     assertThat(toRestore).as(counts).isLessThanOrEqualTo(200);
     assertThat(requests.get()).as(counts).isLessThanOrEqualTo(200);
     assertThat(rewrittenBytes).as(counts).isLessThanOrEqualTo(7 * uploadedBytes);
+  }
+
+  private static ReplicaInput.BackupRead read(BackupLogReader source, boolean isSmallTurn) {
+    return source.execute(
+        new ReplicaEffect.ReadBackup(1, /* restoreToOpen= */ null, LogState.EMPTY, isSmallTurn));
+  }
+
+  @Test
+  void a_small_turn_restores_a_partition_of_four_small_objects() {
+    IntStream.range(0, 4).forEach(_ -> upload(60_000));
+
+    ReplicaInput.BackupRead result = read(restore(_ -> counted), /* isSmallTurn= */ true);
+
+    assertEquals(4, LogState.EMPTY.apply(result.event()).endOffset());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"5, 8", "1, 270000", "2, 135000"})
+  void a_small_turn_only_lists_a_larger_partition_and_the_large_turn_reuses_the_listing(
+      int objects, int valueBytes) {
+    IntStream.range(0, objects).forEach(_ -> upload(valueBytes));
+    BackupLogReader source = restore(_ -> counted);
+    int manifestAndListing = 2;
+
+    assertEquals(
+        ReplicaInput.BackupRead.needingLargeTurn(1), read(source, /* isSmallTurn= */ true));
+    assertEquals(manifestAndListing, requests.getAndSet(0));
+
+    assertEquals(
+        objects, LogState.EMPTY.apply(read(source, /* isSmallTurn= */ false).event()).endOffset());
+    assertEquals(objects, requests.get());
   }
 
   @Test

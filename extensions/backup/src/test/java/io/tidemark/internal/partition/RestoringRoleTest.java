@@ -14,6 +14,7 @@ import io.tidemark.internal.protocol.replica.BackupRequest;
 import io.tidemark.internal.protocol.replica.BackupResponse;
 import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaScenario;
+import io.tidemark.internal.replication.throttle.CatchUpScheduler;
 import io.tidemark.internal.replication.throttle.ReplicationThrottle;
 import io.tidemark.internal.time.Deadlines;
 import java.util.List;
@@ -131,7 +132,7 @@ class RestoringRoleTest {
 
   @Test
   void a_replica_downloads_nothing_while_other_replicas_have_all_turns() {
-    takeFreeTurns();
+    takeFreeTurns(replica.throttle.smallRestores());
 
     beginRestore();
 
@@ -146,7 +147,8 @@ class RestoringRoleTest {
 
     replica.core.close();
 
-    assertThat(takeFreeTurns()).isEqualTo(ReplicationThrottle.MAX_TURNS);
+    assertThat(takeFreeTurns(replica.throttle.smallRestores()))
+        .isEqualTo(ReplicationThrottle.MAX_TURNS);
   }
 
   @Test
@@ -155,14 +157,65 @@ class RestoringRoleTest {
 
     scenario.input(REPLICA, new ReplicaInput.Removed());
 
-    assertThat(takeFreeTurns()).isEqualTo(ReplicationThrottle.MAX_TURNS);
+    assertThat(takeFreeTurns(replica.throttle.smallRestores()))
+        .isEqualTo(ReplicationThrottle.MAX_TURNS);
+  }
+
+  @Test
+  void a_small_partition_is_restored_while_other_replicas_have_all_large_turns() {
+    takeFreeTurns(replica.throttle.largeRestores());
+    beginRestore();
+
+    download(appendAt(0));
+    download(/* event= */ null);
+    scenario.settle();
+
+    assertThat(progress()).isEqualTo(BackupResponse.RestoreProgress.completeAt(1));
+  }
+
+  @Test
+  void a_large_partition_exchanges_its_small_turn_for_a_large_turn_without_a_backoff() {
+    beginRestore();
+
+    scenario.input(REPLICA, ReplicaInput.BackupRead.needingLargeTurn(lastReadId()));
+
+    assertThat(reads())
+        .extracting(ReplicaEffect.ReadBackup::isSmallTurn)
+        .containsExactly(true, false);
+    assertThat(takeFreeTurns(replica.throttle.smallRestores()))
+        .isEqualTo(ReplicationThrottle.MAX_TURNS);
+    assertThat(takeFreeTurns(replica.throttle.largeRestores()))
+        .isEqualTo(ReplicationThrottle.MAX_TURNS - 1);
+  }
+
+  @Test
+  void closing_a_replica_of_a_large_partition_releases_its_large_turn() {
+    beginRestore();
+    scenario.input(REPLICA, ReplicaInput.BackupRead.needingLargeTurn(lastReadId()));
+
+    replica.core.close();
+
+    assertThat(takeFreeTurns(replica.throttle.largeRestores()))
+        .isEqualTo(ReplicationThrottle.MAX_TURNS);
+  }
+
+  @Test
+  void a_large_partition_stays_incomplete_and_downloads_nothing_until_it_gets_a_large_turn() {
+    takeFreeTurns(replica.throttle.largeRestores());
+    beginRestore();
+
+    scenario.input(REPLICA, ReplicaInput.BackupRead.needingLargeTurn(lastReadId()));
+
+    assertThat(reads()).hasSize(1);
+    assertThat(replica.core.hasRestoreTurn()).isFalse();
+    assertThat(progress()).isEqualTo(BackupResponse.RestoreProgress.copyingAt(0));
+    assertThat(nextDeadline()).isLessThan(Deadlines.NEVER);
   }
 
   /** Lets other replicas of the node take all free turns, and returns how many there were. */
-  private int takeFreeTurns() {
+  private int takeFreeTurns(CatchUpScheduler turns) {
     int taken = 0;
-    while (replica.throttle.restores().requestTurn(new Object(), scenario.now())
-        == scenario.now()) {
+    while (turns.requestTurn(new Object(), scenario.now()) == scenario.now()) {
       taken++;
     }
     return taken;

@@ -34,37 +34,64 @@ public final class ThreadSafeThrottle {
         locked.fromLeaders(),
         locked.largeLagTurns(),
         locked.smallLagTurns(),
-        new RestoreScheduler(memory.open(MemoryCategory.ARCHIVE, "restores")),
+        RestoreScheduler.forLargePartitions(memory),
+        RestoreScheduler.forSmallPartitions(memory),
         new LockedPermit(memory.open(MemoryCategory.COMPACTION, "cleaner")),
         locked.reassignments(),
         new LockedPacer());
   }
 
+  /**
+   * Gives restoring replicas as many turns as their memory pool allows, and charges the turns to
+   * it. With few turns, the store's latency would set the speed of a restore of many partitions.
+   * Small turns therefore get up to a quarter of the pool, and large turns the rest.
+   */
   private static final class RestoreScheduler extends CatchUpScheduler {
     /** The memory of one restoring replica, which downloads one range while it writes another. */
-    private static final long TURN_BYTES = 2L * ReplicaEffect.ReadBackup.RANGE_BYTES;
+    private static final long LARGE_TURN_BYTES = 2L * ReplicaEffect.ReadBackup.RANGE_BYTES;
 
-    /** With few turns, the store's latency would set the speed of a restore of many partitions. */
-    private static final int MAX_TURNS = 64;
+    /** The memory of a small partition's download, and of the copy that is written to the log. */
+    private static final long SMALL_TURN_BYTES =
+        2L * ReplicaEffect.ReadBackup.SMALL_PARTITION_BYTES;
+
+    private static final int MAX_LARGE_TURNS = 64;
+    private static final int MAX_SMALL_TURNS = 128;
 
     private final MemoryAccount memory;
+    private final long turnBytes;
 
-    RestoreScheduler(MemoryAccount memory) {
-      super(Math.clamp(memory.limit() / TURN_BYTES, 1, MAX_TURNS));
-      this.memory = memory;
+    private RestoreScheduler(MemoryBudget budget, int turns, long turnBytes) {
+      super(turns);
+      this.memory = budget.open(MemoryCategory.ARCHIVE, "restores");
+      this.turnBytes = turnBytes;
+    }
+
+    static RestoreScheduler forLargePartitions(MemoryBudget budget) {
+      long bytes = budget.limit(MemoryCategory.ARCHIVE) - smallTurns(budget) * SMALL_TURN_BYTES;
+      int turns = Math.clamp(bytes / LARGE_TURN_BYTES, 1, MAX_LARGE_TURNS);
+      return new RestoreScheduler(budget, turns, LARGE_TURN_BYTES);
+    }
+
+    static RestoreScheduler forSmallPartitions(MemoryBudget budget) {
+      return new RestoreScheduler(budget, smallTurns(budget), SMALL_TURN_BYTES);
+    }
+
+    private static int smallTurns(MemoryBudget budget) {
+      long bytes = budget.limit(MemoryCategory.ARCHIVE) / 4;
+      return Math.clamp(bytes / SMALL_TURN_BYTES, 1, MAX_SMALL_TURNS);
     }
 
     @Override
     public synchronized long requestTurn(Object replica, long now) {
       long turnAtNanos = super.requestTurn(replica, now);
-      memory.set(activeTurns() * TURN_BYTES);
+      memory.set(activeTurns() * turnBytes);
       return turnAtNanos;
     }
 
     @Override
     public synchronized void releaseTurn(Object replica) {
       super.releaseTurn(replica);
-      memory.set(activeTurns() * TURN_BYTES);
+      memory.set(activeTurns() * turnBytes);
     }
   }
 

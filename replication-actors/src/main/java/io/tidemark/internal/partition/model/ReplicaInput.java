@@ -134,11 +134,27 @@ public sealed interface ReplicaInput {
   /**
    * The result of {@code ReplicaEffect.ReadBackup}.
    *
-   * @param event null when the log is complete, or the read has failed
+   * @param event null when the log is complete, the read has failed, or it needs a large turn
    * @param failure null unless it has failed
    * @param lost whether it has failed for good, until somebody repairs the store or a setting
+   * @param needsLargeTurn whether nothing was read because the partition is too large for a small
+   *     turn
    */
   record BackupRead(
-      long requestId, @Nullable LogEvent event, @Nullable String failure, boolean lost)
-      implements Maintenance {}
+      long requestId,
+      @Nullable LogEvent event,
+      @Nullable String failure,
+      boolean lost,
+      boolean needsLargeTurn)
+      implements Maintenance {
+
+    public BackupRead(
+        long requestId, @Nullable LogEvent event, @Nullable String failure, boolean lost) {
+      this(requestId, event, failure, lost, /* needsLargeTurn= */ false);
+    }
+
+    public static BackupRead needingLargeTurn(long requestId) {
+      return new BackupRead(requestId, null, null, /* lost= */ false, /* needsLargeTurn= */ true);
+    }
+  }
 }

@@ -9,8 +9,8 @@ import java.util.Map;
 /**
  * Decides which of a node's lagging replicas fetch now. If hundreds fetched at the same time, the
  * leaders' responses would overload the connections and the heap. A few at a time use the disk and
- * the network just as well, and the first replicas are in sync sooner. A separate instance limits
- * the replicas that download a backup.
+ * the network just as well, and the first replicas are in sync sooner. Separate instances limit the
+ * replicas that download a backup.
  *
  * <p>Permission to fetch is called a turn. Replicas poll for a turn, and get it in the order in
  * which they first asked. A turn ends after {@link #TURN_NANOS} if others are waiting, so a replica
@@ -48,7 +48,7 @@ public class CatchUpScheduler {
   /**
    * Creates a scheduler in which no replica has a turn yet.
    *
-   * @param maxTurns maximum number of simultaneous turns, from 1 to 64
+   * @param maxTurns maximum number of simultaneous turns, from 1 to 128
    */
   public CatchUpScheduler(int maxTurns) {
     this.maxTurns = maxTurns;

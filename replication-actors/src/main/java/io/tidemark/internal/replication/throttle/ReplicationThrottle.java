@@ -15,8 +15,11 @@ import java.util.function.LongFunction;
  * @param largeLagTurns limits how many followers that are more than 1,000 records behind fetch at
  *     the same time
  * @param smallLagTurns limits how many of the other out-of-sync followers fetch at the same time
- * @param restores limits how many replicas download a backup at the same time. The limit is
- *     separate so that a hanging object store cannot keep followers from catching up
+ * @param largeRestores limits how many replicas download a large partition's backup at the same
+ *     time. The limit is separate so that a hanging object store cannot keep followers from
+ *     catching up
+ * @param smallRestores limits how many replicas list their backup, or download a small partition's
+ *     backup, at the same time
  * @param compaction lets only one replica at a time compact its log
  * @param reassignments limits the bytes per second for replicas that a partition reassignment is
  *     adding. These bytes also count towards {@code fromLeaders}
@@ -27,7 +30,8 @@ public record ReplicationThrottle(
     TokenBucket fromLeaders,
     CatchUpScheduler largeLagTurns,
     CatchUpScheduler smallLagTurns,
-    CatchUpScheduler restores,
+    CatchUpScheduler largeRestores,
+    CatchUpScheduler smallRestores,
     CompactionPermit compaction,
     TokenBucket reassignments,
     FetchRetryPacer retries) {
@@ -52,7 +56,8 @@ public record ReplicationThrottle(
         both,
         largeLagTurns,
         smallLagTurns,
-        restores,
+        largeRestores,
+        smallRestores,
         compaction,
         reassignments,
         retries);
@@ -98,6 +103,7 @@ public record ReplicationThrottle(
         bucket.apply(bytesPerSecond),
         scheduler.apply(maxTurns),
         scheduler.apply(MAX_SMALL_LAG_TURNS),
+        scheduler.apply(MAX_TURNS),
         scheduler.apply(MAX_TURNS),
         new CompactionPermit(CompactionSizes.DEFAULT),
         bucket.apply(0),

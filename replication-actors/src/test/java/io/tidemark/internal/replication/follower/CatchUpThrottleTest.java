@@ -352,6 +352,7 @@ class CatchUpThrottleTest {
         far,
         near,
         new CatchUpScheduler(1),
+        new CatchUpScheduler(1),
         compactionPermit,
         new TokenBucket(0),
         new FetchRetryPacer());

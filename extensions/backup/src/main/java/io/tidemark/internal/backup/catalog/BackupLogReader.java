@@ -27,7 +27,9 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.TreeMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +51,9 @@ public final class BackupLogReader {
 
   private static final int MAX_OBJECTS_PER_EVENT = 1_024;
   private static final int MAX_ATTEMPTS = 3;
+
+  /** Limits a small turn's requests, and their trailers, whose sizes a listing does not show. */
+  private static final int MAX_OBJECTS_IN_SMALL_TURN = 4;
 
   private final BackupCatalogProvider catalogs;
   private final RestoreState restore;
@@ -144,11 +149,17 @@ public final class BackupLogReader {
 
   /**
    * Executes a restoring replica's request for its log's next event, and returns the event or the
-   * failure. This blocks on the object store.
+   * failure. With a small turn, a large partition is only listed. This blocks on the object store.
    */
   public ReplicaInput.BackupRead execute(ReplicaEffect.ReadBackup read) {
     try {
-      return new ReplicaInput.BackupRead(read.requestId(), readNextEvent(read.log()), null, false);
+      // Each listing is checked, because a merge can replace small objects with a large one.
+      return withListing(
+          listing ->
+              read.isSmallTurn() && !fitsSmallTurn(listing.cover())
+                  ? ReplicaInput.BackupRead.needingLargeTurn(read.requestId())
+                  : new ReplicaInput.BackupRead(
+                      read.requestId(), eventAfter(read.log(), listing), null, false));
     } catch (ObjectStoreException e) {
       return new ReplicaInput.BackupRead(
           read.requestId(), null, e.getMessage(), e.isMissingOrDamaged());
@@ -157,19 +168,33 @@ public final class BackupLogReader {
     }
   }
 
+  private static boolean fitsSmallTurn(CoveringObjects cover) {
+    return cover.objects().size() <= MAX_OBJECTS_IN_SMALL_TURN
+        && cover.objects().stream().mapToLong(ObjectName::batchBytes).sum()
+            <= ReplicaEffect.ReadBackup.SMALL_PARTITION_BYTES;
+  }
+
   /**
    * Reads the next event that the replica must write to its log, or returns null if the log is
-   * completely restored. If an object is missing, the read is retried with a fresh listing, because
-   * the source cluster may still be running, and may have merged that object into a larger one.
+   * completely restored.
    */
   public @Nullable LogEvent readNextEvent(LogState log) {
+    return withListing(listing -> Optional.ofNullable(eventAfter(log, listing))).orElse(null);
+  }
+
+  /**
+   * Runs a read on the partition's listing. If an object is missing, the read is retried with a
+   * fresh listing, because the source cluster may still be running, and may have merged that object
+   * into a larger one.
+   */
+  private <T> T withListing(Function<Listing, T> read) {
     for (int attempt = 1; ; attempt++) {
       try {
         if (lastListing == null || attempt > 1) {
           discardSmallObjects();
           lastListing = listObjects();
         }
-        return eventAfter(log, lastListing);
+        return read.apply(lastListing);
       } catch (ObjectStoreException e) {
         if (!e.isMissingOrDamaged() || attempt == MAX_ATTEMPTS) {
           throw e;
