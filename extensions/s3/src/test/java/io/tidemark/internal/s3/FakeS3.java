@@ -81,11 +81,12 @@ final class FakeS3 implements AutoCloseable {
   }
 
   ObjectStore open(AwsCredentialsProvider credentials, Duration timeout) {
-    String url =
-        "s3://shop/backups?region=any&endpoint=%s://127.0.0.1:%s"
-            .formatted(
-                server instanceof HttpsServer ? "https" : "http", server.getAddress().getPort());
-    return new S3ObjectStore(S3Location.parse(URI.create(url), Map.of()), credentials, timeout);
+    return new S3ObjectStore(S3Location.parse(URI.create(url()), Map.of()), credentials, timeout);
+  }
+
+  String url() {
+    return "s3://shop/backups?region=any&endpoint=%s://127.0.0.1:%s"
+        .formatted(server instanceof HttpsServer ? "https" : "http", server.getAddress().getPort());
   }
 
   /** Returns the number of all versions and delete markers. */
