@@ -301,6 +301,10 @@ class DispatchTest {
               "ClassicHeartbeat DeleteGroup DescribeGroup FetchOffsets Leave ListGroups WithPrincipal"
                   + " DescribeProducers RemoveMember ReserveMemberId SyncGroup WriteMarker"),
           new Exemption(
+              "ReplicaRequestThrottle SessionRequest",
+              "they carry no data of the application, so no byte quota delays them",
+              "OpenSession QueryPeer ReportVersion"),
+          new Exemption(
               "Standby SessionRequest",
               "StandbyLeader gets the others",
               "OpenSession ReportVersion"),
