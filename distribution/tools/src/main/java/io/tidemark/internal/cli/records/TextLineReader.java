@@ -31,6 +31,10 @@ final class TextLineReader {
   private final StringBuilder lineStart = new StringBuilder();
 
   private boolean followsCarriageReturn;
+
+  /** How many CRs have directly followed the CR that has ended a line. */
+  private long repeatedCarriageReturns;
+
   private boolean hasInputEnded;
   private boolean lacksLineEnd;
   private long lineNumber;
@@ -82,6 +86,10 @@ final class TextLineReader {
       int start = chars.position();
       if (followsCarriageReturn && buffer[start] == '\n') {
         start++;
+        // Programs on Windows often write CR CR LF. Counting that as two lines would make
+        // "tail -n +LINE" skip lines that are not stored.
+        lineNumber -= repeatedCarriageReturns;
+        followsCarriageReturn = false;
       }
       int limit = chars.limit();
       int end = start;
@@ -92,7 +100,10 @@ final class TextLineReader {
         throw new BadLineException(
             "it has more than %s characters, which no record can hold".formatted(maxChars));
       }
-      followsCarriageReturn = end < limit && buffer[end] == '\r';
+      boolean endsAtCarriageReturn = end < limit && buffer[end] == '\r';
+      boolean isRepeated = followsCarriageReturn && endsAtCarriageReturn && end == start;
+      repeatedCarriageReturns = isRepeated ? repeatedCarriageReturns + 1 : 0;
+      followsCarriageReturn = endsAtCarriageReturn;
       chars.position(Math.min(end + 1, limit));
       if (end < limit && lineStart.isEmpty()) {
         return new String(buffer, start, end - start);

@@ -56,6 +56,20 @@ class TextLineReaderTest {
   }
 
   @ParameterizedTest
+  @ValueSource(strings = {"\n", "\r\n", "\r", "\r\r\n", "\r\r\r\n"})
+  void each_kind_of_line_end_counts_as_one_line(String lineEnd) throws IOException {
+    byte[] bytes = String.join(lineEnd, "", "2", "3", "", "", "6", "7").getBytes(UTF_8);
+
+    for (InputStream input : List.of(new ByteArrayInputStream(bytes), byteByByte(bytes))) {
+      var reader = new TextLineReader(input, UTF_8, MAX_CHARS);
+      for (long number : List.of(2L, 3L, 6L, 7L)) {
+        assertThat(reader.next()).isEqualTo(String.valueOf(number));
+        assertThat(reader.lineNumber()).isEqualTo(number);
+      }
+    }
+  }
+
+  @ParameterizedTest
   @CsvSource({"Tür, 0xFC", "ü, 0xFC", "truncated Ã, 0xC3"})
   void invalid_bytes_are_reported_for_their_line_after_all_earlier_lines(
       String lastLine, String badByte) throws IOException {
