@@ -34,6 +34,8 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A replay emits exactly the records that existed at its start, and then completes. */
 @Tag("long")
@@ -201,6 +203,33 @@ class TopicReplayTest {
     assertThatThrownBy(
             () -> valuesOf(Consumer.replaySource(resetting, topic, StartPosition.BEGINNING)))
         .hasStackTraceContaining("OffsetOutOfRangeException");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void a_replay_fails_if_its_topic_is_deleted_meanwhile(boolean returnsWithFewerPartitions) {
+    KIT.createTopic(topic, 2);
+    write(1, IntStream.range(0, 30).mapToObj(i -> "x".repeat(1_000)).toArray(String[]::new));
+    var started = new CompletableFuture<Done>();
+    var deleted = new CompletableFuture<Done>();
+    var replayed =
+        Consumer.replaySource(settings.withFetchMaxBytes(1024).withPrefetch(1), topic, EARLIEST)
+            .mapAsync(
+                1,
+                record -> {
+                  started.complete(Done.done());
+                  return deleted;
+                })
+            .run(KIT.system());
+    await(started);
+
+    await(KIT.client().admin().deleteTopic(topic));
+    if (returnsWithFewerPartitions) {
+      KIT.createTopic(topic, 1);
+    }
+    deleted.complete(Done.done());
+
+    assertThatThrownBy(() -> await(replayed)).hasStackTraceContaining("the topic was deleted");
   }
 
   @Test

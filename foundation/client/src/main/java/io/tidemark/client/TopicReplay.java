@@ -1,5 +1,7 @@
 package io.tidemark.client;
 
+import static java.util.stream.Collectors.toMap;
+
 import akka.NotUsed;
 import akka.japi.Pair;
 import akka.stream.ActorAttributes;
@@ -7,9 +9,12 @@ import akka.stream.Supervision;
 import akka.stream.javadsl.Source;
 import io.tidemark.client.ConsumerSettings.OffsetReset;
 import io.tidemark.client.PartitionFeed.Fetched;
+import io.tidemark.common.ErrorCode;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
@@ -23,6 +28,11 @@ import java.util.stream.IntStream;
 final class TopicReplay<K, V> {
   private static final int PARALLEL_LOOKUPS = 16;
   private static final Duration NEW_PARTITIONS_INTERVAL = Duration.ofSeconds(2);
+
+  /** How long a replay waits for records before it checks that its topics still exist. */
+  private static final Duration DELETION_CHECK_INTERVAL = Duration.ofSeconds(2);
+
+  private record PartitionFetches(TopicPartition partition, Source<Fetched, NotUsed> fetches) {}
 
   private final ConsumerSettings<K, V> settings;
   private final TidemarkClient client;
@@ -51,24 +61,74 @@ final class TopicReplay<K, V> {
 
   private Source<ConsumerRecord<K, V>, NotUsed> upToEnd(
       Source<Pair<TopicPartition, StartPosition>, NotUsed> starts) {
-    return merge(
+    return deserialize(
         starts
             .mapAsync(PARALLEL_LOOKUPS, start -> fetchesUpToEnd(start.first(), start.second()))
             .grouped(maxPartitions)
-            .mapConcat(all -> all));
+            .flatMapConcat(this::mergeUnlessDeleted));
   }
 
-  private CompletionStage<Source<Fetched, NotUsed>> fetchesUpToEnd(
+  /**
+   * Merges the partitions' fetches, and fails if they stall because a topic was deleted. A feed
+   * waits for its topic to be created again, so the replay would otherwise never end.
+   */
+  private Source<Fetched, NotUsed> mergeUnlessDeleted(List<PartitionFetches> partitions) {
+    // A topic that was created again may lack only the higher partitions.
+    Map<String, Integer> highestPartitions =
+        partitions.stream()
+            .map(PartitionFetches::partition)
+            .collect(toMap(TopicPartition::topic, TopicPartition::partition, Math::max));
+    return Source.from(partitions)
+        .flatMapMerge(maxPartitions, PartitionFetches::fetches)
+        .map(Optional::of)
+        .keepAlive(DELETION_CHECK_INTERVAL, Optional::empty)
+        .mapAsync(
+            1,
+            fetched ->
+                fetched.isPresent()
+                    ? CompletableFuture.completedFuture(fetched)
+                    : requireAllExist(highestPartitions).thenApply(done -> fetched))
+        .filter(Optional::isPresent)
+        .map(Optional::get);
+  }
+
+  private CompletionStage<Void> requireAllExist(Map<String, Integer> partitions) {
+    return CompletableFuture.allOf(
+        partitions.entrySet().stream()
+            .map(it -> requireExists(it.getKey(), it.getValue()).toCompletableFuture())
+            .toArray(CompletableFuture<?>[]::new));
+  }
+
+  private CompletionStage<Void> requireExists(String topic, int partition) {
+    return client
+        .metadata()
+        .hasPartition(topic, partition)
+        // During an outage, the replay waits like its feeds.
+        .exceptionally(failure -> true)
+        .thenAccept(
+            exists -> {
+              if (!exists) {
+                throw new ReadException(
+                    ErrorCode.UNKNOWN_TOPIC_OR_PARTITION,
+                    topic,
+                    partition,
+                    "the topic was deleted before the replay had read all of its records");
+              }
+            });
+  }
+
+  private CompletionStage<PartitionFetches> fetchesUpToEnd(
       TopicPartition partition, StartPosition start) {
     return client
         .reader(partition.topic(), partition.partition(), settings.validated().isolation())
         .thenCompose(reader -> reader.latest().whenComplete((end, failure) -> reader.stop()))
-        .thenApply(end -> PartitionFeed.withoutGroup(settings, partition, start).sourceBefore(end));
+        .thenApply(end -> PartitionFeed.withoutGroup(settings, partition, start).sourceBefore(end))
+        .thenApply(fetches -> new PartitionFetches(partition, fetches));
   }
 
   /** Reads all partitions of a topic without an end, and later ones from their first record. */
   Source<ConsumerRecord<K, V>, NotUsed> following(String topic, StartPosition start) {
-    return merge(
+    return deserialize(
         partitionCountOf(topic)
             .flatMapConcat(
                 count ->
@@ -76,7 +136,8 @@ final class TopicReplay<K, V> {
                         .map(partition -> fetches(partition, start))
                         .concat(
                             addedPartitionsOf(topic, count)
-                                .map(added -> fetches(added, new StartPosition.Earliest())))));
+                                .map(added -> fetches(added, new StartPosition.Earliest()))))
+            .flatMapMerge(maxPartitions, fetches -> fetches));
   }
 
   private Source<Fetched, NotUsed> fetches(TopicPartition partition, StartPosition start) {
@@ -91,7 +152,7 @@ final class TopicReplay<K, V> {
                 client
                     .describeTopic(topic)
                     .thenApply(described -> described.partitions().size())
-                    // The feeds wait during an outage, and report a deleted topic.
+                    // The feeds wait during an outage, and report a topic that was created again.
                     .exceptionally(failure -> initialCount))
         .scan(initialCount, Math::max)
         .sliding(2, 1)
@@ -115,10 +176,8 @@ final class TopicReplay<K, V> {
     return IntStream.range(from, until).mapToObj(it -> new TopicPartition(topic, it)).toList();
   }
 
-  private Source<ConsumerRecord<K, V>, NotUsed> merge(
-      Source<Source<Fetched, NotUsed>, NotUsed> partitions) {
-    return partitions
-        .flatMapMerge(maxPartitions, fetches -> fetches)
+  private Source<ConsumerRecord<K, V>, NotUsed> deserialize(Source<Fetched, NotUsed> fetches) {
+    return fetches
         // A resuming supervision strategy would silently drop a partition whose lookup has failed.
         .addAttributes(ActorAttributes.withSupervisionStrategy(Supervision.getStoppingDecider()))
         .via(new DeserializeStage<>(settings, (fetched, record) -> record));
