@@ -32,6 +32,8 @@ class SecuritySettingsTest {
         "<getHostAddress> | '' | a loopback address",
         "127.0.0.1 | akka.remote.artery.bind.hostname = 0.0.0.0 | bind.hostname is 0.0.0.0",
         "127.0.0.1 | tidemark.security.secret = hidden | at least 16",
+        "127.0.0.1 | tidemark.security.secret = [hidden0123456789] | a text",
+        "127.0.0.1 | tidemark.security.login = [hidden0123456789] | a text",
         "127.0.0.1 | tidemark.security.users = [hidden] | name:secret",
         "127.0.0.1 | tidemark.security.users = [\"a:hidden0123456789\"] | secret is empty",
         "127.0.0.1 | tidemark.security.super-users = [alice] | and a name",

@@ -13,6 +13,7 @@ import com.typesafe.config.ConfigFactory;
 import io.tidemark.cluster.Tidemark;
 import io.tidemark.cluster.internal.node.Node;
 import io.tidemark.internal.cli.admin.BackupTaskClient;
+import io.tidemark.internal.cli.console.FailureFormatter;
 import io.tidemark.internal.cli.local.ProcessCluster;
 import io.tidemark.internal.storage.directory.DirectoryIdentity;
 import io.tidemark.internal.text.EscapingPrinter;
@@ -315,7 +316,7 @@ final class NodeCommand implements Callable<Integer> {
       Tidemark.checkSettings(resolved);
       return resolved;
     } catch (ConfigException | IllegalArgumentException e) {
-      throw usageError(e.getMessage());
+      throw usageError(FailureFormatter.format(e));
     }
   }
 

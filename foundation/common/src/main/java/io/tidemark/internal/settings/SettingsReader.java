@@ -26,8 +26,15 @@ public final class SettingsReader {
     this.config = config;
   }
 
+  /** Reads a string. An error does not quote the value, because it may be a secret. */
   public String getString(String path) {
-    return read(path, "a text", () -> config.getString(path));
+    try {
+      return config.getString(path);
+    } catch (ConfigException.Missing e) {
+      return fail(path, "nothing", "a text");
+    } catch (ConfigException.WrongType e) {
+      return fail(path, "a list or an object", "a text");
+    }
   }
 
   public boolean isOn(String path) {

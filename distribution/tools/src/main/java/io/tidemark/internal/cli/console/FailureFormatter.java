@@ -1,5 +1,6 @@
 package io.tidemark.internal.cli.console;
 
+import com.typesafe.config.ConfigException;
 import java.nio.file.AccessDeniedException;
 import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.FileSystemException;
@@ -8,7 +9,7 @@ import java.nio.file.NoSuchFileException;
 /**
  * Turns an exception into a short error message for the command line. It unwraps exceptions that
  * only repeat their cause, and adds the reason to file system errors, whose message is often just a
- * path.
+ * path. It omits the parser's message for a syntax error in settings, which can quote a secret.
  */
 public final class FailureFormatter {
   private FailureFormatter() {}
@@ -23,6 +24,13 @@ public final class FailureFormatter {
     }
     if (cause instanceof FileSystemException file) {
       return file.getFile() + ": " + reasonOf(file);
+    }
+    // An unresolved substitution is no syntax error, and its message has only the variable's name.
+    if (cause instanceof ConfigException.Parse syntax
+        && !(cause instanceof ConfigException.UnresolvedSubstitution)) {
+      String place = syntax.origin() == null ? "" : syntax.origin().description() + ": ";
+      return place
+          + "invalid HOCON in or before this line. Write name = \"value\", and close each quote and bracket";
     }
     return cause.getMessage() == null ? cause.toString() : cause.getMessage();
   }
