@@ -44,7 +44,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
  * last input has no output, and its offset must be committed nevertheless.
  */
 @Tag("long")
-class AlpakkaPipelinesTest {
+class PortedPipelinesTest {
   @RegisterExtension static final TidemarkTestKit TIDEMARK = TidemarkTestKit.singleNode();
 
   private static final List<String> LINES = List.of("", "tea", "", "two coffees", "cake", "");

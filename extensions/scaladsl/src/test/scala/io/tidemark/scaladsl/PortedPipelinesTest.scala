@@ -15,7 +15,7 @@ import scala.jdk.CollectionConverters._
 import scala.util.Using
 
 /** Pipelines that use only the names of Alpakka Kafka 4, apart from the imports and the settings. */
-class AlpakkaPipelinesTest {
+class PortedPipelinesTest {
   private def await[T](future: Future[T]): T = Await.result(future, 1.minute)
 
   @Tag("long")
