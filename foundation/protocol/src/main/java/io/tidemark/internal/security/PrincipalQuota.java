@@ -1,7 +1,5 @@
 package io.tidemark.internal.security;
 
-
-
 /**
  * Measures one principal's requests, written bytes and read bytes per second, across all its
  * connections to a broker. Usage is counted after the fact, and the port then delays further
