@@ -54,7 +54,7 @@ class TidemarkSettingsTest {
         "tidemark.broker.id | one | one | 0 to 2147483647",
         "tidemark.broker.id | 2147483648 | 2147483648 | 0 to 2147483647",
         "tidemark.max-frame-size | 128KiB | 131072 | 262144 to 58720256 bytes",
-        "tidemark.broker.rack | [] | [] | a text",
+        "tidemark.broker.rack | [] | a list or an object | a text",
         "tidemark.controller.voters | [] | [] | a list of host:port, one for each voter",
         "tidemark.controller.voters | null | nothing | a list of host:port, one for each voter",
         "tidemark.controller.voters | [host] | host | a list of host:port, one for each voter",
