@@ -68,7 +68,7 @@ class DocSnippetsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"embedding.md, 1", "learn/getting-started.md, 3"})
+  @CsvSource({"embedding.md, 1", "tutorial.md, 3"})
   void the_settings_shown_in_the_docs_are_valid_node_configurations(String page, int nodes)
       throws IOException {
     List<String> blocks = blocks("hocon", page);
@@ -98,7 +98,7 @@ class DocSnippetsTest {
 
   @Test
   void each_excerpt_in_the_tutorial_appears_in_the_file_that_it_links_to() throws IOException {
-    String page = "learn/getting-started.md";
+    String page = "tutorial.md";
     Path tutorial = DOCS.resolve(page);
 
     List<MatchResult> excerpts = EXCERPT.matcher(Files.readString(tutorial)).results().toList();

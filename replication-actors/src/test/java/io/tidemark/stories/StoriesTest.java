@@ -23,7 +23,7 @@ class StoriesTest {
 
   @Test
   void the_story_on_the_concepts_page_shows_what_the_code_does() throws IOException {
-    String page = ProjectTree.read("docs/learn/concepts.md");
+    String page = ProjectTree.read("docs/concepts.md");
     String story = page.split("```text\n", -1)[1].split("```", -1)[0];
 
     assertEquals(story, runner.run(story));

@@ -86,7 +86,7 @@ class DemoTest {
         .map(JsonNode::toString)
         .containsOnly("{\"0\":0,\"1000\":1,\"1009\":2}");
     String text = demo.output().substring(0, demo.output().indexOf('{'));
-    assertThat(ProjectTree.read("docs/learn/demo.md")).contains("```text\n" + text + "```");
+    assertThat(ProjectTree.read("docs/demo.md")).contains("```text\n" + text + "```");
     String lastSteps = text.substring(text.indexOf("4. Node"), text.indexOf("\nReplicas"));
     assertThat(ProjectTree.read("README.md")).contains("```text\n" + lastSteps + "```");
     demo.assertNothingLeft();
