@@ -8,10 +8,12 @@ import java.nio.file.SimpleFileVisitor;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -44,8 +46,11 @@ public final class PekkoEdition {
    * Files that are copied unchanged, because they describe Akka or contain data that Akka wrote.
    */
   private static final Pattern KEPT =
-      Pattern.compile(
-          "docs/(how-to/pekko\\.md|reference/versions\\.md)|.*/resources/formats/.*");
+      Pattern.compile("docs/(how-to/pekko\\.md)|.*/resources/formats/.*");
+
+  /** The parts of a page that are copied unchanged, because they compare the editions. */
+  private static final Pattern KEPT_TEXT =
+      Pattern.compile("<!-- not translated -->.*?<!-- /not translated -->", Pattern.DOTALL);
 
   /** The texts that are left out, because they are about Akka alone. */
   private static final Pattern OMITTED =
@@ -311,12 +316,15 @@ public final class PekkoEdition {
     if (!isForPekko2()) {
       text = omit(OMITTED_ON_PEKKO_1, text);
     }
-    check(path, text);
+    check(path, omit(KEPT_TEXT, text));
+    Iterator<MatchResult> keptTexts = KEPT_TEXT.matcher(text).results().iterator();
     for (Rule rule : rules) {
       if (rule.files().matcher(path).matches()) {
         text = rule.akka().matcher(text).replaceAll(rule.pekko());
       }
     }
+    text =
+        KEPT_TEXT.matcher(text).replaceAll(_ -> Matcher.quoteReplacement(keptTexts.next().group()));
     if (path.equals("pom.xml")) {
       String profile = versions.replaceFirst("(?s).*<profiles>(.*)</profiles>.*|.*", "$1");
       text = withProperties(text).replace("</profiles>", profile + "</profiles>");

@@ -28,8 +28,8 @@ public final class HostSettingsCheck {
       "akka.actor.deployment.\"/cluster/core/daemon\".mailbox";
 
   /**
-   * The releases in the table of docs/reference/versions.md, each of which a check runs. One list
-   * serves all editions, because their version numbers do not overlap.
+   * The releases in the table of docs/installing.md, each of which a check runs. One list serves
+   * all editions, because their version numbers do not overlap.
    */
   static final List<String> TESTED_VERSIONS =
       List.of("2.8.5", "2.6.21", "2.1.0", "1.7.1", "1.1.5", "1.1.3", "1.0.3");

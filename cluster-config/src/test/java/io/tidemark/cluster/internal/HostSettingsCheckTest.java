@@ -64,7 +64,7 @@ class HostSettingsCheckTest {
   @Test
   void exactly_the_versions_that_the_checks_read_from_the_table_cause_no_warning() {
     List<String> table =
-        ProjectTree.read("docs/reference/versions.md")
+        ProjectTree.read("docs/installing.md")
             .lines()
             .filter(line -> line.matches("\\| \\w+ \\| \\d+\\.\\d+\\.\\d+ \\|.*"))
             .map(line -> line.split(" \\| ")[1])

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 @Tag("build-tools")
 class BuildToolsTest {
-  private static final String INSTALL_GUIDE = "docs/how-to/install.md";
+  private static final String INSTALL_GUIDE = "docs/installing.md";
   private static final String WRITE_CLASS_PATH =
       "org.apache.maven.plugins:maven-dependency-plugin:3.11.0:build-classpath";
 

@@ -41,8 +41,9 @@ class PekkoEditionTest {
     assertEquals(lines.size(), translated.size(), "lines in " + serializer);
     assertTrue(translated.contains("import org.apache.pekko.actor.typed.ActorSystem;"));
 
-    String keptPage = "docs/reference/versions.md";
-    assertEquals(ProjectTree.read(keptPage), Files.readString(target.resolve(keptPage)));
+    String installing = Files.readString(target.resolve("docs/installing.md"));
+    assertTrue(installing.contains("| Akka | 2.8.5 |"), "the table of tested versions is kept");
+    assertTrue(installing.contains("val PekkoVersion"), "the rest of its page is translated");
     String reasons = "docs/internals/reasons.md";
     assertTrue(ProjectTree.read(reasons).contains("Business Source License"));
     assertFalse(Files.readString(target.resolve(reasons)).contains("Business Source License"));

@@ -6,7 +6,7 @@ import java.util.Locale;
 import java.util.Optional;
 
 /**
- * One row of the table of tested versions in docs/reference/versions.md.
+ * One row of the table of tested versions in docs/installing.md.
  *
  * @param toolkit "akka" or "pekko"
  * @param scala the binary version of Scala, "2.13" or "3"
@@ -14,7 +14,7 @@ import java.util.Optional;
  */
 record TestedVersion(String toolkit, String version, String scala, Optional<String> projections) {
   static List<TestedVersion> all() {
-    return ProjectTree.read("docs/reference/versions.md")
+    return ProjectTree.read("docs/installing.md")
         .lines()
         .filter(line -> line.matches("\\| (Akka|Pekko) \\|.*"))
         .map(line -> ofCells(line.split("\\s*\\|\\s*")))

@@ -199,7 +199,7 @@ public final class SerializerInputCheck {
     /** Returns an error instead of an exception, so that no consumer skips the record as bad. */
     private static LinkageError unsupportedVersion(ReflectiveOperationException cause) {
       return new LinkageError(
-          "Tidemark does not support this version of Akka's Jackson serializer; see docs/reference/versions.md",
+          "Tidemark does not support this version of Akka's Jackson serializer; see docs/installing.md",
           cause);
     }
   }
