@@ -7,7 +7,7 @@
   <artifactId>projection</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <description>The dependencies of docs/how-to/topic-to-database.md, without a parent</description>
+  <description>The dependencies of docs/producing-and-consuming.md, without a parent</description>
 
   <dependencyManagement>
     <dependencies>

@@ -29,7 +29,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.slf4j.Logger;
 
-/** The code of docs/how-to/consuming.md; {@link DocSnippetsTest} holds the two together. */
+/** The code of docs/producing-and-consuming.md; {@link DocSnippetsTest} holds the two together. */
 final class ConsumingSnippets {
   record Order(String customer, int cups) {}
 

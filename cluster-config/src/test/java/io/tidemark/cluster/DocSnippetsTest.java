@@ -32,8 +32,6 @@ class DocSnippetsTest {
 
   @ParameterizedTest
   @CsvSource({
-    "how-to/consuming.md, ConsumingSnippets.java ActorExamplesTest.java",
-    "how-to/topic-to-database.md, ProjectionsExampleTest.java",
     "entities.md, EntitiesExamplesTest.java ReadModels.java EventReader.java",
     "sharding.md, Shop.java Totals.java ActorExamplesTest.java ShardingSnippets.java",
     "embedding.md, EmbeddingSnippets.java"

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** The code of docs/how-to/topic-to-database.md. */
+/** The code of docs/producing-and-consuming.md. */
 @Tag("long")
 class ProjectionsExampleTest {
   @RegisterExtension private static final TidemarkTestKit TIDEMARK = Database.singleNode();

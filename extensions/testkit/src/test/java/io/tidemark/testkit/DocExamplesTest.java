@@ -30,8 +30,8 @@ class DocExamplesTest {
   @CsvSource({
     "topics.md, CompactionExamplesTest OperatingExamplesTest, 10",
     "operating.md, OperatingExamplesTest, 1",
-    "how-to/producing.md, ProducingExamplesTest, 8",
-    "how-to/json.md, Jackson3Test, 1",
+    "producing-and-consuming.md, ProducingExamplesTest ConsumingSnippets ActorExamplesTest"
+        + " ProjectionsExampleTest Jackson3Test, 20",
     "transactions.md, TransactionsExamplesTest, 2",
     "state-machines.md, StateMachinesExamplesTest, 10",
     "stored-classes.md, SerializationExamplesTest ChangeExamplesTest, 4",

@@ -16,7 +16,7 @@ import tools.jackson.databind.annotation.JsonSerialize;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.ser.std.ToStringSerializer;
 
-/** An application that uses Jackson 3. This has the example of docs/how-to/json.md. */
+/** An application that uses Jackson 3. This has the example of docs/producing-and-consuming.md. */
 class Jackson3Test {
   @JsonNaming(PropertyNamingStrategies.SnakeCaseStrategy.class)
   record Reading(String deviceId, double speedKmh) {}
