@@ -7,7 +7,7 @@
   <artifactId>dashboard</artifactId>
   <version>1</version>
   <packaging>pom</packaging>
-  <description>The dependencies of docs/how-to/dashboard.md, without a parent</description>
+  <description>The dependencies of docs/monitoring.md, without a parent</description>
 
   <dependencyManagement>
     <dependencies>

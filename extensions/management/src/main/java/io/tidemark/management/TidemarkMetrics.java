@@ -40,7 +40,7 @@ import java.util.stream.Stream;
 
 /**
  * Reports a node's metrics to Micrometer. Their names start with {@code tidemark.}, and {@code
- * docs/reference/metrics.md} lists them. This class is thread-safe.
+ * docs/monitoring.md} lists them. This class is thread-safe.
  *
  * <pre>{@code
  * new TidemarkMetrics(Tidemark.get(system)).bindTo(registry);

@@ -198,7 +198,7 @@ class ClientMetricsTest {
     new TidemarkMetrics(node).bindTo(exported);
     List<String> documented =
         Pattern.compile("tidemark_(producer|consumer)_\\w+")
-            .matcher(ProjectTree.read("docs/reference/metrics.md"))
+            .matcher(ProjectTree.read("docs/monitoring.md"))
             .results()
             .map(MatchResult::group)
             .toList();

@@ -218,7 +218,7 @@ class ManagementTest {
         List.of(
             "distribution/prometheus/alerts.yml",
             "distribution/grafana/tidemark.json",
-            "docs/reference/metrics.md")) {
+            "docs/monitoring.md")) {
       Matcher names = NAME.matcher(ProjectTree.read(file));
       while (names.find()) {
         unknown.add(names.group());

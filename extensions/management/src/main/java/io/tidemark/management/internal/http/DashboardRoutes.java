@@ -353,7 +353,7 @@ public final class DashboardRoutes {
   private static HttpException unknownEndpoint(String methodAndEndpoint) {
     return new HttpException(
         StatusCodes.NOT_FOUND,
-        methodAndEndpoint + " is not part of the API; see docs/reference/http-api.md");
+        methodAndEndpoint + " is not part of the API; see docs/monitoring.md");
   }
 
   /**

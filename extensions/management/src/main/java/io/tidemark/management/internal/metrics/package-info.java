@@ -1,6 +1,6 @@
 /**
  * The Micrometer meters that {@code TidemarkMetrics} registers, with one class for each subject.
- * {@code docs/reference/metrics.md} lists their names. {@code StorageMeters} is a short example to
- * start with.
+ * {@code docs/monitoring.md} lists their names. {@code StorageMeters} is a short example to start
+ * with.
  */
 package io.tidemark.management.internal.metrics;
