@@ -100,7 +100,7 @@ class ToolsTest {
   }
 
   private static Path documentedSettings() throws IOException {
-    String page = ProjectTree.read("docs/learn/coming-from-kafka.md");
+    String page = ProjectTree.read("docs/kafka.md");
     String settings = page.split("```properties\n")[1].split("```")[0];
     return Program.file(
         settings
