@@ -42,11 +42,8 @@ public final class PekkoEdition {
       Set.of(".ci", ".git", ".github", ".idea", ".settings", "target",
           "pekko", "editions", "hosts", "ci", "api-check");
 
-  /**
-   * Files that are copied unchanged, because they describe Akka or contain data that Akka wrote.
-   */
-  private static final Pattern KEPT =
-      Pattern.compile("docs/(how-to/pekko\\.md)|.*/resources/formats/.*");
+  /** Files that are copied unchanged, because they contain data that Akka wrote. */
+  private static final Pattern KEPT = Pattern.compile(".*/resources/formats/.*");
 
   /** The parts of a page that are copied unchanged, because they compare the editions. */
   private static final Pattern KEPT_TEXT =

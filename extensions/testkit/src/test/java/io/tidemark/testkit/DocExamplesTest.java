@@ -65,7 +65,7 @@ class DocExamplesTest {
         all.append(lines(Files.readString(file))).append('\n');
       }
     }
-    String page = ProjectTree.read("docs/how-to/scala.md");
+    String page = ProjectTree.read("docs/scala-and-pekko.md").split("## Tidemark for Apache")[0];
 
     List<String> examples = SCALA.matcher(page).results().map(it -> lines(it.group(1))).toList();
 

@@ -84,7 +84,7 @@ class BuildToolsTest {
     Path project = application("scala-3", "pekko", "scala/shop/Application.scala");
     write(
         project.resolve("build.sbt"),
-        snippets("docs/how-to/pekko.md", "Scala 3") + "fork := true\n");
+        snippets("docs/scala-and-pekko.md", "Scala 3") + "fork := true\n");
 
     assertHasRun(editions.runSbt(project, "run"), "1.1.3");
   }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 
 /**
  * Checks that a cluster of three node processes can move from Akka to Pekko and back by rolling
- * restarts, as docs/how-to/pekko.md describes, without losing or duplicating writes. The clients
+ * restarts, as docs/scala-and-pekko.md describes, without losing or duplicating writes. The clients
  * run on Pekko throughout. The nodes' logs are kept in {@code target/migration*}.
  */
 @Tag("long")
