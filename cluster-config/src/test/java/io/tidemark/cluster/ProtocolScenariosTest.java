@@ -25,7 +25,7 @@ class ProtocolScenariosTest {
   @Test
   void every_scenario_has_a_test_and_every_numbered_test_has_a_scenario() throws IOException {
     SortedSet<String> scenarios = new TreeSet<>();
-    numbers(IN_DOCUMENT, ProjectTree.path("docs/internals/services.md"), scenarios);
+    numbers(IN_DOCUMENT, ProjectTree.path("docs/internals/modules.md"), scenarios);
 
     SortedSet<String> tested = new TreeSet<>();
     for (Map.Entry<String, Path> source : DocNamesTest.sources().entrySet()) {

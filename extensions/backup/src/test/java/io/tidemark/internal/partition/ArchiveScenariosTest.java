@@ -39,7 +39,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The scenarios of docs/internals/archive.md. */
+/** The scenarios of docs/internals/modules.md. */
 class ArchiveScenariosTest {
   private static final CompactionSettings EAGER =
       new CompactionSettings(
@@ -111,7 +111,7 @@ class ArchiveScenariosTest {
     assertEquals(List.of(objectBetween(0, 1, /* epoch= */ 0)), partition.objects());
   }
 
-  /** Checks scenario a04 of docs/internals/archive.md. */
+  /** Checks scenario a04 of docs/internals/modules.md. */
   @Test
   void a_late_upload_by_a_deposed_leader_does_not_change_the_restored_records() {
     given(keepingAll(), 1, 2);
@@ -138,7 +138,7 @@ class ArchiveScenariosTest {
         List.of("0@1 a", "1@1 b", "2@1 c", "3@2 d", "4@2 e"), partition.restoredRecordsOf(1));
   }
 
-  /** Checks scenario a05 of docs/internals/archive.md. */
+  /** Checks scenario a05 of docs/internals/modules.md. */
   @Test
   void after_an_unclean_election_no_restore_gets_the_lost_records_from_the_store() {
     given(keepingAll(), 1, 2);
@@ -168,7 +168,7 @@ class ArchiveScenariosTest {
     assertEquals(kept, partition.restoredRecordsOf(1));
   }
 
-  /** Checks scenario a06 of docs/internals/archive.md. */
+  /** Checks scenario a06 of docs/internals/modules.md. */
   @Test
   void while_the_object_store_is_unreachable_producers_continue_and_nothing_is_deleted() {
     given(topicConfig(/* retentionMs= */ 1, /* compaction= */ null), 1, 2);
@@ -192,7 +192,7 @@ class ArchiveScenariosTest {
     assertNull(scenario.replica(1).core.archiveFailure());
   }
 
-  /** Checks scenario a06 of docs/internals/archive.md. */
+  /** Checks scenario a06 of docs/internals/modules.md. */
   @Test
   void a_hanging_object_store_gets_only_one_task_at_a_time_and_blocks_no_commit() {
     given(keepingAll(), 1, 2);
@@ -207,7 +207,7 @@ class ArchiveScenariosTest {
     assertEquals(10, scenario.replica(1).core.highWatermark());
   }
 
-  /** Checks scenario a06 of docs/internals/archive.md. */
+  /** Checks scenario a06 of docs/internals/modules.md. */
   @Test
   void an_upload_whose_response_is_lost_creates_no_second_object() {
     given(keepingAll(), 1);
@@ -224,7 +224,7 @@ class ArchiveScenariosTest {
     assertNull(scenario.replica(1).core.archiveFailure());
   }
 
-  /** Checks scenario a06 of docs/internals/archive.md. */
+  /** Checks scenario a06 of docs/internals/modules.md. */
   @Test
   void on_a_nearly_full_disk_a_requested_deletion_proceeds_without_waiting_for_the_upload() {
     given(keepingAll(), 1);
@@ -257,7 +257,7 @@ class ArchiveScenariosTest {
     assertEquals(ErrorCode.NONE, scenario.deleteRecordsResponse(deletion).error());
   }
 
-  /** Checks scenario a10 of docs/internals/archive.md. */
+  /** Checks scenario a10 of docs/internals/modules.md. */
   @Test
   void restoring_an_object_with_any_corrupted_byte_fails_with_an_error_that_names_the_object() {
     given(keepingAll(), 1);
@@ -277,7 +277,7 @@ class ArchiveScenariosTest {
     }
   }
 
-  /** Checks scenario a10 of docs/internals/archive.md. */
+  /** Checks scenario a10 of docs/internals/modules.md. */
   @Test
   void restoring_a_missing_object_fails_with_its_offset_in_the_error_and_uploads_continue() {
     given(keepingAll(), 1);

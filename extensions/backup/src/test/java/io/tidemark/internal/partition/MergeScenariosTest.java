@@ -106,7 +106,7 @@ class MergeScenariosTest {
                     .contains(text));
   }
 
-  /** Checks scenario a11 of docs/internals/archive.md. */
+  /** Checks scenario a11 of docs/internals/modules.md. */
   @Test
   void a_running_restore_continues_after_its_objects_are_merged_across_leader_epochs() {
     given(keepingAll(), 1);
@@ -126,7 +126,7 @@ class MergeScenariosTest {
     assertEquals(List.of("0@1 a", "1@1 b", "2@1 c"), recordsOf(running));
   }
 
-  /** Checks scenario a11 of docs/internals/archive.md. */
+  /** Checks scenario a11 of docs/internals/modules.md. */
   @Test
   void a_late_merge_of_a_diverged_history_keeps_the_records_of_the_unclean_leader() {
     given(keepingAll(), 1, 2);
@@ -229,7 +229,7 @@ class MergeScenariosTest {
         partition.objects());
   }
 
-  /** Checks scenario a12 of docs/internals/archive.md. */
+  /** Checks scenario a12 of docs/internals/modules.md. */
   @Test
   void a_deleted_record_is_erased_from_the_store_when_the_last_backup_that_contains_it_expires() {
     given(keepingAll(), 1);
@@ -249,7 +249,7 @@ class MergeScenariosTest {
     assertEquals(List.of("1@1 ", "2@1 kept"), recordsOf(partition.restored(backup())));
   }
 
-  /** Checks scenario a12 of docs/internals/archive.md. */
+  /** Checks scenario a12 of docs/internals/modules.md. */
   @Test
   void
       compacted_and_deleted_values_are_erased_from_merged_and_base_objects_when_their_backups_expire() {

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
  * removed tombstones that it had not applied.
  *
  * <p>Invariant: a complete state equals the result of applying the uncompacted log up to the same
- * offset (rule M11 in docs/internals/services.md).
+ * offset (rule M11 in docs/internals/modules.md).
  */
 final class LogApplier
     implements ReplicatedStateContext, CheckpointLoader.Target, CheckpointScheduler.Source {

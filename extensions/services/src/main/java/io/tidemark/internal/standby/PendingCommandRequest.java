@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>So that slow commands do not delay replies that are ready, a request that has taken 100 ms
  * gets an early response with the replies so far. The other commands keep running, and the client
- * obtains their replies by sending them again (rule M24 in docs/internals/services.md).
+ * obtains their replies by sending them again (rule M24 in docs/internals/modules.md).
  */
 final class PendingCommandRequest {
   private static final long EARLY_RESPONSE_NANOS = MILLISECONDS.toNanos(100);

@@ -11,7 +11,7 @@ import io.tidemark.internal.clock.AgreedTime;
  * <p>It follows the wall-clock time on which the cluster's nodes agree, but ignores small backward
  * steps, so that state machines do not see time run backwards after a failover. Only if the last
  * timestamp is more than ten seconds ahead of the agreed time, which indicates a wrong clock, do
- * the timestamps jump back (rule M18 in docs/internals/services.md).
+ * the timestamps jump back (rule M18 in docs/internals/modules.md).
  */
 final class RecordTimestampClock {
   /** How far the last timestamp may be ahead of the agreed time before timestamps jump back. */

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The stored replies of one client's session with a partition of a state machine type or the
  * replicated journal. They let any leader respond to a retried command without running it again
- * (rules M5 and M7 in docs/internals/services.md). This class is immutable.
+ * (rules M5 and M7 in docs/internals/modules.md). This class is immutable.
  *
  * <p>Commands carry consecutive sequence numbers. Their replies are written to the partition's log
  * together with the commands' own records, and are kept until the client acknowledges them or the

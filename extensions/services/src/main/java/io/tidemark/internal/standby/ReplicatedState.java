@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>An implementation must keep committed state apart from changes that the leader has only
  * appended. Queries see only committed state, whereas commands see both (rule M2 in
- * docs/internals/services.md). If a command or query throws, only that request fails, so neither
- * may modify committed state. An exception from a method that maintains the state, such as {@link
+ * docs/internals/modules.md). If a command or query throws, only that request fails, so neither may
+ * modify committed state. An exception from a method that maintains the state, such as {@link
  * #apply}, causes the state to be rebuilt. The byte buffers passed to these methods are views of
  * larger buffers, so copy any bytes that you keep.
  */

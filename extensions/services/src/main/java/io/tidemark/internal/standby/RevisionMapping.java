@@ -10,7 +10,7 @@ import java.nio.ByteBuffer;
  * Converts the log offsets of a state machine partition into revisions, which are version numbers
  * that keep increasing even if the log loses records. Revisions can therefore serve as fencing
  * tokens, with which an external system rejects a former holder of a lock (rule M21 in
- * docs/internals/services.md). Each leader has its own mapping.
+ * docs/internals/modules.md). Each leader has its own mapping.
  *
  * <p>Offsets are reused after an unclean election or a restore from a backup, and no node may know
  * how high they had been. Each leader therefore starts its revisions no lower than the current time

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A client retries after a timeout or failover without knowing whether its command ran. It
  * therefore opens a session and gives each command a sequence number. This class stores the replies
  * in the log, resends them for retries, and expires sessions whose clients have gone silent (rules
- * M5 to M7 in docs/internals/services.md).
+ * M5 to M7 in docs/internals/modules.md).
  *
  * <p>Invariant: a command's records and its reply are in the same batch, and so are committed
  * atomically.

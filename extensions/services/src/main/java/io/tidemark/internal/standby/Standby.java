@@ -57,7 +57,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Invariant: only committed records are applied, so truncating a divergent log after a failover
  * never undoes any of the state. An unclean election can lose even committed records, so the state
- * is then rebuilt. The exact rules are M1 to M11 in docs/internals/services.md.
+ * is then rebuilt. The exact rules are M1 to M11 in docs/internals/modules.md.
  */
 public final class Standby implements CoordinatorCore {
   private static final int MIN_TICK_MS = 10;

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Invariant: an append that is sent while an earlier append is in flight states the offset at
  * which it must begin. If the replica has rejected the earlier append, that offset does not match,
  * so the replica also rejects the later records, which were computed from the rejected changes
- * (rules M1 and M25 in docs/internals/services.md).
+ * (rules M1 and M25 in docs/internals/modules.md).
  */
 final class StandbyAppendPipeline {
   static final int RETRY_BACKOFF_MS = 5;

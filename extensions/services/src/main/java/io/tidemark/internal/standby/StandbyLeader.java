@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It first appends an empty record, the marker. When the marker is committed and applied, the
  * state includes everything that earlier leaders committed, and commands can run. The log need not
  * be replayed, because the replica has been applying it as a follower (rule M1 in
- * docs/internals/services.md). This class reuses {@link Coordinator}, the generic part of the
+ * docs/internals/modules.md). This class reuses {@link Coordinator}, the generic part of the
  * consumer group and transaction coordinators, to batch the commands' records and to delay the
  * replies until those records are committed.
  */

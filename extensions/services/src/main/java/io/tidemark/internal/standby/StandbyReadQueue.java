@@ -39,7 +39,7 @@ import org.jspecify.annotations.Nullable;
  * the log is applied that far. Reads share such a request, which is called a round. A local read,
  * which may return stale data, waits only for the minimum offset that its client names, and causes
  * a request to the leader only if the replica has not reached that offset (rules M8 and M9 in
- * docs/internals/services.md). Watches, which are queries that wait for a change, use a separate
+ * docs/internals/modules.md). Watches, which are queries that wait for a change, use a separate
  * instance so that they cannot starve other reads.
  *
  * <p>Invariant: a linearizable read uses only a round that began after the read arrived. An earlier

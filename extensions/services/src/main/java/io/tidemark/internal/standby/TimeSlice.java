@@ -8,7 +8,7 @@ import io.tidemark.internal.coordinator.CoordinatorRequestSender;
  * Keeps one kind of work, such as commands or queries, from monopolizing the actor that runs one
  * replica of a state machine or journal partition. After the work has used 20 ms in total, that
  * kind of work pauses until the messages already in the mailbox are handled (rule M24 in
- * docs/internals/services.md). A running handler is never interrupted.
+ * docs/internals/modules.md). A running handler is never interrupted.
  */
 public final class TimeSlice {
   public static final long DURATION_NANOS = MILLISECONDS.toNanos(20);

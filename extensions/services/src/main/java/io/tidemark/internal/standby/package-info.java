@@ -14,6 +14,6 @@
  *
  * <p>Start with {@code ReplicatedState}, the interface that users of this package implement, and
  * then read {@code Standby}, which runs it on one replica. References such as (M5) name rules in
- * docs/internals/services.md.
+ * docs/internals/modules.md.
  */
 package io.tidemark.internal.standby;

@@ -40,7 +40,7 @@ import java.util.function.Consumer;
  *
  * <p>Invariant: a round counts only for requests that arrived before it began. A replica's
  * confirmation therefore also counts for earlier rounds that are still in flight, but not for later
- * rounds (rule M25 in docs/internals/services.md).
+ * rounds (rule M25 in docs/internals/modules.md).
  */
 public final class LeadershipCheck {
   static final int MAX_WAITING = 1_000;

@@ -2,7 +2,7 @@ package io.tidemark.simulation.engine;
 
 /**
  * The rules that the simulator checks with its view of all nodes, disks and clients. {@code
- * docs/internals/protocol.md} and {@code services.md} state the rules in full, with their
+ * docs/internals/protocol.md} and {@code modules.md} state the rules in full, with their
  * exceptions. The checks that a single node runs in production are in the enum {@code Invariant}.
  */
 public enum ClusterInvariant {

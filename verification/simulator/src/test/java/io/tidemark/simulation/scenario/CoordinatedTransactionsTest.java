@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests how the transaction and group coordinators handle commits, aborts, timeouts and failovers,
  * on three simulated nodes. A prefix such as {@code t08} is the scenario's number in {@code
- * docs/internals/services.md}.
+ * docs/internals/modules.md}.
  */
 class CoordinatedTransactionsTest {
 

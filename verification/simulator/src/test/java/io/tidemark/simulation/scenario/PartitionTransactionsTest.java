@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Tests how a partition's replicas handle transactional batches, commit and abort markers, and
  * {@code read_committed} fetches across failovers and truncations, on three simulated nodes. A
- * prefix such as {@code t03} is the scenario's number in {@code docs/internals/services.md}.
+ * prefix such as {@code t03} is the scenario's number in {@code docs/internals/modules.md}.
  */
 class PartitionTransactionsTest {
 

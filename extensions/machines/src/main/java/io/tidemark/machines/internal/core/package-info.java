@@ -15,6 +15,6 @@
  * <p>A <em>step</em> is one run of a command with its effects, and a <em>group</em> is a sequence
  * of records that commit atomically. A <em>parked</em> timer has failed and is kept for a retry. A
  * method that needs data from the log usually starts the read and returns null, and is called again
- * later. References such as M14 name rules in services.md in docs/internals.
+ * later. References such as M14 name rules in modules.md in docs/internals.
  */
 package io.tidemark.machines.internal.core;
