@@ -22,6 +22,12 @@
       <version>0.8.8</version>
     </dependency>
     <dependency>
+      <!-- The latest release of the line that jetcd is built on. -->
+      <groupId>io.vertx</groupId>
+      <artifactId>vertx-grpc</artifactId>
+      <version>4.5.38</version>
+    </dependency>
+    <dependency>
       <groupId>org.slf4j</groupId>
       <artifactId>slf4j-simple</artifactId>
       <version>2.0.20</version>
