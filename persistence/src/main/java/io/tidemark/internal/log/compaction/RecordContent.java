@@ -43,7 +43,8 @@ enum RecordContent {
       return DATA;
     }
     ByteBuffer key = record.key();
-    if (key == null) {
+    // Most records have an application's key, and all prefixes begin with a zero byte.
+    if (key == null || !key.hasRemaining() || key.get(key.position()) != 0) {
       return DATA;
     }
     if (startsWith(key, SESSION_PREFIX)) {
