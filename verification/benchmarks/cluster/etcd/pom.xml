@@ -11,6 +11,25 @@
   <artifactId>etcd</artifactId>
   <description>etcd as a contestant</description>
 
+  <dependencyManagement>
+    <dependencies>
+      <dependency>
+        <!-- The latest release of the line that jetcd is built on. A direct dependency would override jetcd's version of gRPC. -->
+        <groupId>io.vertx</groupId>
+        <artifactId>vertx-grpc</artifactId>
+        <version>4.5.38</version>
+      </dependency>
+      <dependency>
+        <!-- Maven would otherwise mix gRPC's Netty 4.2 with the Netty 4.1 of Vert.x. -->
+        <groupId>io.netty</groupId>
+        <artifactId>netty-bom</artifactId>
+        <version>4.2.22.Final</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+    </dependencies>
+  </dependencyManagement>
+
   <dependencies>
     <dependency>
       <groupId>io.tidemark.benchmarks</groupId>
@@ -20,12 +39,6 @@
       <groupId>io.etcd</groupId>
       <artifactId>jetcd-core</artifactId>
       <version>0.8.8</version>
-    </dependency>
-    <dependency>
-      <!-- The latest release of the line that jetcd is built on. -->
-      <groupId>io.vertx</groupId>
-      <artifactId>vertx-grpc</artifactId>
-      <version>4.5.38</version>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>
