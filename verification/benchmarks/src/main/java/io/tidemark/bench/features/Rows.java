@@ -73,6 +73,13 @@ final class Rows {
             new Operation("writing one of %s records", CPU_TIME, List.of(20_000, 200_000)),
             (fixture, size) -> BulkWrite.withSink(fixture.nodes(), size),
             new Target(1.3, "send", (fixture, size) -> BulkWrite.withSend(fixture.nodes(), size)),
+            SECONDS),
+        new Row(
+            "manyPartitions",
+            new Operation("writing a record to one of %s partitions", CPU_TIME, List.of(50, 500)),
+            (fixture, size) -> new KeyedWrite(fixture.nodes(), size, size),
+            new Target(
+                1.5, "5 partitions", (fixture, size) -> new KeyedWrite(fixture.nodes(), 5, size)),
             SECONDS));
   }
 
