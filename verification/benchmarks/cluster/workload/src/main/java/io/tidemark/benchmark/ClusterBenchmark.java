@@ -59,7 +59,8 @@ public final class ClusterBenchmark implements Callable<Integer> {
       split = ",",
       description =
           "The other systems; default: kafka for topics, jraft for state machines, and etcd for"
-              + " the map. For read also kafka-committing, and for commands and orders"
+              + " the map. For throughput and latency also kafka-unflushed, which keeps Kafka's"
+              + " default whatever --flush says. For read also kafka-committing, and for commands and orders"
               + " jraft-batched, or jraft-groups with a Raft group for each of Tidemark's"
               + " partitions. For orders also tidemark-3-partitions")
   private List<String> against;

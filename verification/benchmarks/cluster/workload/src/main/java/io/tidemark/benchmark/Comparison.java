@@ -102,6 +102,7 @@ record Comparison(String chart, String title, String unit, Map<String, List<Doub
 
       case "kafka" -> "Kafka";
       case "kafka-committing" -> "Kafka, committing";
+      case "kafka-unflushed" -> "Kafka, not flushed";
       case "jraft" -> "JRaft";
       case "jraft-groups" -> "JRaft, split into groups";
       case "jraft-batched" -> "JRaft, batched entries";

@@ -18,6 +18,7 @@ record Contestant(List<?> cluster, List<String> command, String turn) {
   static final String THREE_PARTITIONS = "tidemark-3-partitions";
   static final String BASELINE_PREFIX = "baseline-";
   static final String KAFKA_COMMITTING = "kafka-committing";
+  static final String KAFKA_UNFLUSHED = "kafka-unflushed";
   static final String JRAFT_BATCHED = "jraft-batched";
   static final String JRAFT_GROUPS = "jraft-groups";
 
@@ -26,6 +27,9 @@ record Contestant(List<?> cluster, List<String> command, String turn) {
     String system = name.split("-")[0];
     Path target = home.resolve("verification/benchmarks/cluster").resolve(system).resolve("target");
     List<String> options = new ArrayList<>(plan.arguments(partitions));
+    if (name.equals(KAFKA_UNFLUSHED)) {
+      options.set(options.indexOf("--flush=" + plan.flush), "--flush=" + Plan.Flush.OS);
+    }
     options.add("--commits=" + name.equals(KAFKA_COMMITTING));
     options.add("--batched=" + name.equals(JRAFT_BATCHED));
     List<String> command =

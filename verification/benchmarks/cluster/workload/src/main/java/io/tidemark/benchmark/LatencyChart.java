@@ -68,7 +68,7 @@ final class LatencyChart {
     double p50 = median(runs, "p50Ms");
     double p99 = median(runs, "p99Ms");
     GRID_MS.forEach(ms -> svg.line(x(ms), y - 13, x(ms), y + 4, "#e4e7eb"));
-    svg.text(215, y, "note", Comparison.nameOf(contestant));
+    svg.text(180, y, "note", Comparison.nameOf(contestant));
     svg.bar(
         x(p50), x(p99), y - 4, contestant.equals(Contestant.TIDEMARK) ? Charts.BLUE : Charts.GRAY);
     svg.text(Svg.WIDTH - MARGIN, y, "end", Charts.number(p50, 2) + " to " + Charts.number(p99, 2));

@@ -44,7 +44,7 @@ public final class Plan {
     /** Returns the other systems that can run this workload. The first is the default. */
     List<String> peers() {
       return switch (this) {
-        case THROUGHPUT, LATENCY -> List.of("kafka");
+        case THROUGHPUT, LATENCY -> List.of("kafka", Contestant.KAFKA_UNFLUSHED);
         case READ -> List.of("kafka", Contestant.KAFKA_COMMITTING);
         case COMMANDS -> List.of("jraft", Contestant.JRAFT_BATCHED, Contestant.JRAFT_GROUPS);
         case ORDERS ->
@@ -86,6 +86,9 @@ public final class Plan {
   /** Topics have no default number of partitions, so the benchmark chooses one. */
   private static final int TOPIC_PARTITIONS = 8;
 
+  /** The default of both Tidemark's and Kafka's producer. */
+  static final int DEFAULT_LINGER_MS = 5;
+
   /** A little more than 10,000 records in five seconds, so that a p99 rests on 100 of them. */
   private static final int LATENCY_RATE = 2_100;
 
@@ -125,7 +128,7 @@ public final class Plan {
       names = "--linger",
       description =
           "For latency: the producers' linger in ms; default: ${DEFAULT-VALUE}, as in both systems")
-  public int linger = 5;
+  public int linger = DEFAULT_LINGER_MS;
 
   @Option(
       names = "--compute",

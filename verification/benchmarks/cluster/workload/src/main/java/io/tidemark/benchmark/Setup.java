@@ -43,10 +43,13 @@ record Setup(
         run.text("tuning"));
   }
 
-  /** Returns what was measured at a fixed rate, such as "log, flushed, linger 5 ms". */
+  /** Returns what was measured at a fixed rate, such as "log, flushed, 500/s". */
   String describeLatencyWorkload() {
-    return workload == Plan.Workload.LATENCY
-        ? "log, %s, linger %s ms".formatted(flush.equals("os") ? "not flushed" : "flushed", linger)
-        : "state machines";
+    String perSecond = String.format(Locale.ROOT, "%,d/s", rate);
+    if (workload != Plan.Workload.LATENCY) {
+      return "orders, " + perSecond;
+    }
+    String log = "log, %s, %s".formatted(flush.equals("os") ? "not flushed" : "flushed", perSecond);
+    return linger == Plan.DEFAULT_LINGER_MS ? log : "%s, linger %s ms".formatted(log, linger);
   }
 }
