@@ -74,7 +74,7 @@ class SlowSerializerTest {
   }
 
   @Test
-  void serializers_that_compute_on_all_links_cause_no_election() {
+  void serializers_that_keep_all_akka_connections_busy_cause_no_controller_election() {
     try (var kit = TidemarkTestKit.threeNodes().withSettings(SETTINGS).start()) {
       List<ActorSystem<Void>> nodes = IntStream.rangeClosed(1, 3).mapToObj(kit::node).toList();
       nodes.forEach(Counters::awaitUp);

@@ -44,8 +44,9 @@ import java.util.concurrent.ConcurrentHashMap;
  *     .whenComplete((written, failure) -> lock.release());
  * }</pre>
  *
- * <p>Locks are granted in order of arrival and are not reentrant. Each lock accepts up to 1,000
- * claims (callers that hold it or wait for it) at a time. The locks are stored in the topic {@code
+ * <p>The duration is the time to live, for which others wait if the holder crashes. Locks are
+ * granted in order of arrival and are not reentrant. Each lock accepts up to 1,000 claims (callers
+ * that hold it or wait for it) at a time. The locks are stored in the topic {@code
  * __machines.locks}.
  *
  * <p>If a lock's queue grows so long that callers time out just as their turn comes, nobody gets to

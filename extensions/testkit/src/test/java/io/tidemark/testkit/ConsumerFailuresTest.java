@@ -179,7 +179,7 @@ class ConsumerFailuresTest {
   }
 
   @Test
-  void a_group_with_reset_to_latest_resumes_at_the_log_start_if_its_offset_was_deleted() {
+  void a_group_with_reset_to_latest_resumes_at_the_log_start_if_its_next_record_was_deleted() {
     commitZero();
     write("1", "2");
     await(KIT.client().admin().deleteRecords(name, 0, 1));

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Asks a replica where a backward read of an entity's events can begin if it needs no event above a
- * sequence number (J22). It is sent like the key of a stream, so a replica that does not know this
- * query responds that the stream has no records.
+ * sequence number (J22). It is encoded as a text that takes the place of the entity's key in a
+ * lookup, so a replica that does not know this query responds that the key has no records.
  */
 @SinceFeatureLevel(value = 2, ignorable = true)
 public record WaypointQuery(String persistenceId, long sequenceNr) {

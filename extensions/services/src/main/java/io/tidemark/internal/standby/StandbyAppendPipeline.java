@@ -142,7 +142,9 @@ final class StandbyAppendPipeline {
         && pacer.tryStart(waitingCommands, unsentBytes >= fullAppendBytes(), sender.nowNanos());
   }
 
-  /** Starts an append that writes these groups of records in one batch. */
+  /**
+   * Starts an append that writes these groups, each of which must commit atomically, in one batch.
+   */
   void startAppend(List<Group> groups) {
     Append append = new Append(groups, sender.nowNanos());
     waitingCommands = 0;

@@ -195,7 +195,10 @@ final class GetterOnlyProperties extends BeanDeserializerModifier {
     }
   }
 
-  /** The getter's annotations decide the format in which the property is written. */
+  /**
+   * Returns the field with the getter's annotations, which decide the format in which the property
+   * is written.
+   */
   private static AnnotatedField withAnnotationsOf(AnnotatedMethod getter, AnnotatedField field) {
     AnnotationMap annotations = new AnnotationMap();
     Stream.of(getter.getAnnotated().getAnnotations()).forEach(annotations::add);

@@ -20,7 +20,8 @@ import java.util.Objects;
  * the request to those that have not responded.
  *
  * <p>Invariant: a report counts only while its broker epoch and partition epoch are current. After
- * a restart, a failure of the log or another leader's epoch, the log may be shorter than reported.
+ * a restart, a failure of the log or a truncation under another leader, the log may be shorter than
+ * reported.
  */
 final class LogEndPoll {
   static final long RETRY_NANOS = MILLISECONDS.toNanos(200);

@@ -483,7 +483,7 @@ class SelfHealingTest {
   }
 
   @Test
-  void reassignments_to_a_full_disk_are_cancelled_one_at_a_time_until_the_disk_has_room() {
+  void reassignments_to_a_full_disk_are_cancelled_one_at_a_time_until_it_is_only_crowded() {
     create("orders", 200, 3);
     cluster.start(4);
     replaceDownNodeAfter(REBALANCE_DELAY);

@@ -158,7 +158,7 @@ class StoreFolderOwnershipTest {
   }
 
   @Test
-  void a_forged_backup_id_does_not_stop_backups_after_it_is_removed() {
+  void backups_resume_once_a_planted_object_with_a_huge_backup_id_is_deleted() {
     String folder = production.image.clusterId() + "/";
     String forged = folder + "cuts/999999999999999999-1";
     store.put(forged, List.of());

@@ -31,12 +31,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects the records for one Fetch request of a Kafka consumer from the replicas on this node.
  *
- * <p>It reads the partitions that are due in the request's {@link FetchSession} one at a time, so
- * that the response stays within its total size limit (KIP-74). If they return less than {@code
- * fetch.min.bytes}, it waits until a replica changes, and reads on there, until {@code
- * fetch.max.wait.ms} (at most 30 seconds) has passed. It responds without waiting if there is an
- * error, or if a size limit has already cut a partition's records short. When the memory for client
- * buffers is scarce, it responds early with fewer records.
+ * <p>It reads the partitions that are new or have changed in the request's {@link FetchSession} one
+ * at a time, so that the response stays within its total size limit (KIP-74). If they return less
+ * than {@code fetch.min.bytes}, it waits until a replica changes, and continues reading from that
+ * replica, until {@code fetch.max.wait.ms} (at most 30 seconds) has passed. It responds without
+ * waiting if there is an error, or if a size limit has already cut a partition's records short.
+ * When the memory for client buffers is scarce, it responds early with fewer records.
  *
  * <p>Invariant: at most one read or wait is outstanding, so the fields need no locking, whichever
  * thread delivers the result.

@@ -50,8 +50,8 @@ public final class FaultInjectionAgent {
 
   /**
    * Writes the agent's jar into the directory, and returns the JVM option that loads it. Without a
-   * fault file as its argument, the agent only counts flushes and messages. This module must be on
-   * that JVM's class path.
+   * fault file as its argument, the agent only counts flushes and actor messages. This module must
+   * be on that JVM's class path.
    */
   public static String jvmOption(Path directory) {
     return "-javaagent:" + jarIn(directory);

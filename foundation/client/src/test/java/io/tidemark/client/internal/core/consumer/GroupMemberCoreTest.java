@@ -505,7 +505,7 @@ class GroupMemberCoreTest {
   }
 
   @Test
-  void a_partition_is_held_until_offsets_read_after_an_unclean_election_are_committed() {
+  void a_revoked_partition_is_kept_until_offsets_read_after_an_unclean_election_are_committed() {
     joinWith(P0, P1);
     respondToHeartbeat(assigned(2, 11, P0));
     collect(member.handlePartitionStopped(P1, new CommittedOffset(P1, 4, 3), now));
