@@ -18,12 +18,13 @@ import java.util.stream.Stream;
 /**
  * Implements {@code verification/benchmarks/run charts}, which draws the documentation's SVG
  * performance charts from the results in {@code verification/benchmarks/results}. Runs are compared
- * only within one file, because different files may come from different hosts or builds.
+ * only within one file, because the host's speed changes from one file to the next.
  */
 public final class Charts {
   private static final List<String> PEERS =
       List.of(
           "Kafka",
+          "Kafka, not flushed",
           "JRaft",
           "JRaft, split into groups",
           "JRaft, batched entries",
@@ -50,8 +51,6 @@ public final class Charts {
     List<Comparison> all = read(results);
     Files.writeString(target.resolve("chart-ratios.svg"), ratios(all));
     Files.writeString(target.resolve("chart-latency.svg"), LatencyChart.draw(results));
-    // These come from other builds or had unequal batch sizes, so the overview leaves them out.
-    all.addAll(read(results.resolve("details")));
     for (Map.Entry<String, List<Comparison>> chart :
         all.stream().collect(groupingBy(Comparison::chart)).entrySet()) {
       Files.writeString(target.resolve("chart-" + chart.getKey() + ".svg"), bars(chart.getValue()));
