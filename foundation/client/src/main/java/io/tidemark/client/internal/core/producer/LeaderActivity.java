@@ -21,7 +21,10 @@ final class LeaderActivity {
     IN_FLIGHT,
     /** No batch is in flight, and the next batch waits only for its linger time. */
     LINGERING,
-    /** The queue is empty, or waits for a leader, a producer ID or the end of a backoff. */
+    /**
+     * The queue is empty, is retrying, or waits for a leader, a producer ID or the end of a
+     * backoff.
+     */
     INACTIVE
   }
 

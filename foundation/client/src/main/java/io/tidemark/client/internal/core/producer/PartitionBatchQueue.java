@@ -84,6 +84,7 @@ final class PartitionBatchQueue {
   private final boolean idempotent;
 
   private final int maxInFlight;
+  private final long lingerNanos;
 
   private final int partition;
   private final ProducerCoreSettings settings;
@@ -141,6 +142,9 @@ final class PartitionBatchQueue {
     this.settings = settings;
     this.pool = pool;
     this.requestIds = requestIds;
+    // A batch that lingered for its whole delivery timeout would expire without an attempt.
+    this.lingerNanos =
+        Math.min(settings.linger().toNanos(), settings.deliveryTimeout().toNanos() / 2);
     this.idempotent = settings.acks() == Acks.ALL;
     // Without sequences, a second batch could overtake a retry of the first.
     this.maxInFlight = settings.acks() == Acks.LEADER ? 1 : MAX_IN_FLIGHT;
@@ -197,6 +201,11 @@ final class PartitionBatchQueue {
 
   boolean hasLeader() {
     return leaderId >= 0;
+  }
+
+  /** Returns whether the current leader has failed a batch, and has acknowledged none since. */
+  boolean isFailing() {
+    return failingSince != NEVER;
   }
 
   /** Returns the number of batches that wait to be sent. */
@@ -344,7 +353,8 @@ final class PartitionBatchQueue {
 
   LeaderActivity.State state(long now) {
     if (!inFlight.isEmpty()) {
-      return LeaderActivity.State.IN_FLIGHT;
+      // Retries can go on for minutes, and must not make the leader's other partitions linger.
+      return isFailing() ? LeaderActivity.State.INACTIVE : LeaderActivity.State.IN_FLIGHT;
     }
     boolean onlyLingers =
         !unsent.isEmpty() && leaderId >= 0 && now >= retryAt && hasUsableProducerId();
@@ -353,7 +363,7 @@ final class PartitionBatchQueue {
 
   /** Returns when the next batch's linger time ends. There must be such a batch. */
   long lingerDeadline() {
-    return unsent.getFirst().createdAt + settings.linger().toNanos();
+    return unsent.getFirst().createdAt + lingerNanos;
   }
 
   private boolean maySendNext(boolean flushing, long now) {
@@ -387,7 +397,7 @@ final class PartitionBatchQueue {
         unsent.size() > 1
             || batch.isSealed()
             || batch.builder().estimatedBytes() >= targetBatchBytes();
-    boolean hasWaited = flushing || now - batch.createdAt >= settings.linger().toNanos();
+    boolean hasWaited = flushing || now - batch.createdAt >= lingerNanos;
     // A batch that is not full waits while another is in flight. Under load, fewer small batches
     // make all of them faster. At the end of a transaction no record follows, so waiting gains
     // nothing.

@@ -36,12 +36,14 @@ public final class Partitioner {
    * Returns the record's explicit partition, or else the partition of its key, or else the current
    * sticky partition.
    */
-  int choose(OutgoingRecord record, int partitionCount, IntPredicate hasLeader) {
+  int choose(OutgoingRecord record, int partitionCount, IntPredicate isAvailable) {
     if (!usesStickyPartition(record)) {
       return requiredPartitionOf(record, partitionCount);
     }
     int current = stickyPartition % partitionCount;
-    return hasLeader.test(current) ? current : advanceStickyPartition(partitionCount, hasLeader);
+    return isAvailable.test(current)
+        ? current
+        : advanceStickyPartition(partitionCount, isAvailable);
   }
 
   /** Returns the record's explicit partition, or else the partition of its key, or else −1. */
@@ -56,14 +58,14 @@ public final class Partitioner {
   }
 
   /**
-   * Returns the next partition for records without a key. It skips partitions without a leader,
-   * unless none has one.
+   * Returns the next partition for records without a key. It skips the partitions that are not
+   * available, unless none is.
    */
-  int advanceStickyPartition(int partitionCount, IntPredicate hasLeader) {
+  int advanceStickyPartition(int partitionCount, IntPredicate isAvailable) {
     int last = stickyPartition % partitionCount;
     for (int i = 1; i <= partitionCount; i++) {
       stickyPartition = (last + i) % partitionCount;
-      if (hasLeader.test(stickyPartition)) {
+      if (isAvailable.test(stickyPartition)) {
         return stickyPartition;
       }
     }

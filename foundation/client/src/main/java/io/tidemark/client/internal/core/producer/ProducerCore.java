@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import java.util.function.IntPredicate;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,7 +87,7 @@ public final class ProducerCore {
   private final ProducerCoreSettings settings;
   private final String topic;
   private final Partitioner partitioner;
-  private final IntPredicate hasLeader = this::hasLeader;
+  private final IntPredicate isAvailable = this::isAvailable;
   private final List<PartitionBatchQueue> queues = new ArrayList<>();
   private final Deque<AwaitingMetadata> awaitingMetadata = new ArrayDeque<>();
   private final Set<PartitionBatchQueue> queuesNeedingProducerId = new LinkedHashSet<>();
@@ -182,7 +183,7 @@ public final class ProducerCore {
 
   /** Chooses the record's partition and appends the record to a batch, unless it is too large. */
   private List<ProducerEffect> append(OutgoingRecord record, long now) {
-    int partition = partitioner.choose(record, partitionCount, hasLeader);
+    int partition = partitioner.choose(record, partitionCount, isAvailable);
     // When the sticky partition would need a new batch, records without a key move on (KIP-480).
     boolean mayStartBatch = !Partitioner.usesStickyPartition(record);
     if (mayExceedLimit(record)) {
@@ -214,18 +215,18 @@ public final class ProducerCore {
    * fallen behind, where such records would otherwise pile up until they have no buffer left.
    */
   private int advanceStickyPartition() {
-    int next = partitioner.advanceStickyPartition(partitionCount, hasLeader);
-    if (queues.get(next).backlog() < EXCESS_BACKLOG || !hasLeader(next)) {
+    int next = partitioner.advanceStickyPartition(partitionCount, isAvailable);
+    if (queues.get(next).backlog() < EXCESS_BACKLOG || !isAvailable(next)) {
       return next;
     }
     int shortestBacklog =
-        queues.subList(0, partitionCount).stream()
-            .filter(PartitionBatchQueue::hasLeader)
-            .mapToInt(PartitionBatchQueue::backlog)
+        IntStream.range(0, partitionCount)
+            .filter(isAvailable)
+            .map(it -> queues.get(it).backlog())
             .min()
             .orElseThrow();
     IntPredicate keepsUp =
-        it -> hasLeader(it) && queues.get(it).backlog() < shortestBacklog + EXCESS_BACKLOG;
+        it -> isAvailable(it) && queues.get(it).backlog() < shortestBacklog + EXCESS_BACKLOG;
     return keepsUp.test(next) ? next : partitioner.advanceStickyPartition(partitionCount, keepsUp);
   }
 
@@ -248,8 +249,13 @@ public final class ProducerCore {
         .formatted(record.bytes, maxBatchBytes, compression);
   }
 
-  private boolean hasLeader(int partition) {
-    return queues.get(partition).hasLeader();
+  /**
+   * Returns whether records without a key may go to the partition. A failing partition's open batch
+   * is not sent, and would otherwise collect all of them until they time out.
+   */
+  private boolean isAvailable(int partition) {
+    PartitionBatchQueue queue = queues.get(partition);
+    return queue.hasLeader() && !queue.isFailing();
   }
 
   private static Failed rejectionOf(

@@ -9,7 +9,9 @@ import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.internal.core.producer.ProducerEffect.SendBatch;
 import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.protocol.TransactionalProducer;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -122,6 +124,53 @@ class LingerTest {
     producer.reject(first, ErrorCode.CORRUPT_MESSAGE);
 
     assertEquals(List.of(1), partitionsOf(producer.sendToIdleLeaders()));
+  }
+
+  @Test
+  void a_partition_that_is_retrying_does_not_delay_the_batches_of_its_leaders_other_partitions() {
+    producer.reject(sendAlone(0), ErrorCode.NOT_ENOUGH_REPLICAS);
+    producer.send(1, "healthy");
+
+    assertEquals(List.of(1), partitionsOf(producer.sendToIdleLeaders()));
+  }
+
+  @Test
+  void records_without_keys_avoid_a_partition_until_its_retry_has_succeeded() {
+    SendBatch stalled = sendAlone(ProducerRecord.ANY_PARTITION);
+    int partition = stalled.request().partition().partition();
+    producer.send(partition, "in the open batch");
+    producer.reject(stalled, ErrorCode.NOT_ENOUGH_REPLICAS);
+
+    assertEquals(3, partitionsOfTwelveLoneRecords().size());
+
+    producer.advanceMillis(200);
+    for (int offset = 0; offset < 2; offset++) {
+      producer.acknowledge(producer.drainSentBatches().getFirst(), offset);
+    }
+    assertEquals(Set.of(0, 1, 2, 3), partitionsOfTwelveLoneRecords());
+  }
+
+  /** Sends records without keys, each of which must leave at once, and is acknowledged. */
+  private Set<Integer> partitionsOfTwelveLoneRecords() {
+    Set<Integer> partitions = new HashSet<>();
+    for (int offset = 10; offset < 22; offset++) {
+      SendBatch sent = sendAlone(ProducerRecord.ANY_PARTITION);
+      partitions.add(sent.request().partition().partition());
+      producer.acknowledge(sent, offset);
+    }
+    return partitions;
+  }
+
+  @Test
+  void a_linger_as_long_as_the_delivery_timeout_leaves_time_to_send_the_batch() {
+    long timeoutMs = ProducerFixture.lingering(0).deliveryTimeout().toMillis();
+    ProducerFixture patient = ProducerFixture.ready(ProducerFixture.lingering((int) timeoutMs));
+    patient.core.beginTransaction(new TransactionalProducer("id", 5, (short) 0, false));
+    patient.send("a");
+
+    patient.advanceMillis((int) timeoutMs / 2);
+
+    assertEquals(List.of(1), sizesOf(patient.drainSentBatches()));
   }
 
   @Test
