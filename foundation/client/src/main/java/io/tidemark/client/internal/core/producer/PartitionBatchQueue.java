@@ -689,6 +689,9 @@ final class PartitionBatchQueue {
     while (!inFlight.isEmpty() && inFlight.peek().createdAt <= createdAtOrBefore) {
       failBatch(
           inFlight.peek(), ErrorCode.REQUEST_TIMED_OUT, true, deliveryTimeoutMessage(), effects);
+      // The next attempt shows whether the partition still fails. Until then, records without a key
+      // would pile up here.
+      retryAt = Math.min(retryAt, now);
     }
     if (!unsent.isEmpty() && unsent.peek().createdAt <= createdAtOrBefore) {
       failUnsent(createdAtOrBefore, ErrorCode.REQUEST_TIMED_OUT, deliveryTimeoutMessage(), effects);

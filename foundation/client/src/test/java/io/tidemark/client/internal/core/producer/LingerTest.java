@@ -150,6 +150,19 @@ class LingerTest {
     assertEquals(Set.of(0, 1, 2, 3), partitionsOfTwelveLoneRecords());
   }
 
+  @Test
+  void the_batch_after_an_expired_one_is_sent_without_waiting_for_the_backoff() {
+    producer.reject(sendAlone(0), ErrorCode.NOT_ENOUGH_REPLICAS);
+    producer.advanceMillis(ProducerFixture.lingering(5).deliveryTimeout().toMillis() - 10);
+    producer.reject(producer.drainSentBatches().getLast(), ErrorCode.NOT_ENOUGH_REPLICAS);
+    producer.send(0, "next");
+
+    producer.advanceMillis(10);
+    producer.effects.addAll(producer.core.assignProducerId(99, producer.now));
+
+    assertEquals(List.of(0), partitionsOf(producer.drainSentBatches()));
+  }
+
   /** Sends records without keys, each of which must leave at once, and is acknowledged. */
   private Set<Integer> partitionsOfTwelveLoneRecords() {
     Set<Integer> partitions = new HashSet<>();
@@ -164,11 +177,11 @@ class LingerTest {
   @Test
   void a_linger_as_long_as_the_delivery_timeout_leaves_time_to_send_the_batch() {
     long timeoutMs = ProducerFixture.lingering(0).deliveryTimeout().toMillis();
-    ProducerFixture patient = ProducerFixture.ready(ProducerFixture.lingering((int) timeoutMs));
+    ProducerFixture patient = ProducerFixture.ready(ProducerFixture.lingering(timeoutMs));
     patient.core.beginTransaction(new TransactionalProducer("id", 5, (short) 0, false));
     patient.send("a");
 
-    patient.advanceMillis((int) timeoutMs / 2);
+    patient.advanceMillis(timeoutMs / 2);
 
     assertEquals(List.of(1), sizesOf(patient.drainSentBatches()));
   }
