@@ -203,9 +203,9 @@ final class PartitionBatchQueue {
     return leaderId >= 0;
   }
 
-  /** Returns whether the current leader has failed a batch, and has acknowledged none since. */
+  /** Returns whether batches are being retried, because their current leader has failed one. */
   boolean isFailing() {
-    return failingSince != NEVER;
+    return failingSince != NEVER && !inFlight.isEmpty();
   }
 
   /** Returns the number of batches that wait to be sent. */
