@@ -92,11 +92,7 @@ final class RetentionChecker implements Workload {
   private void noteAppend(
       SimulatedReplica replica, LogEvent.BatchesAppended event, RecordBatch batch) {
     BatchId id = new BatchId(replica.partition, batch.leaderEpoch(), batch.baseOffset());
-    // Virtual time starts at 0, so a clock that is days behind shows a time before 1970, as no real
-    // clock does. A log reads that as unknown, and dates the records only with its next append.
-    boolean isBeforeEpoch = event.appendedAtMs() < -1;
-    long untilMs =
-        isBeforeEpoch ? Long.MAX_VALUE : Math.max(batch.maxTimestamp(), event.appendedAtMs());
+    long untilMs = Math.max(batch.maxTimestamp(), event.appendedAtMs());
     if (replica.core().leaderRole() != null) {
       ages.put(id, new Age(Math.max(batch.maxTimestamp(), nowMs()), untilMs));
     } else if (event.originalTimes().isEmpty() && event.highWatermark() <= batch.baseOffset()) {
