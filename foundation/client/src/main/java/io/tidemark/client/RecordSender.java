@@ -13,9 +13,9 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.common.Header;
 import io.tidemark.internal.dispatch.ElasticThreadPool;
 import io.tidemark.internal.dispatch.Uninterruptibly;
+import io.tidemark.internal.extension.RecordClock;
 import io.tidemark.internal.protocol.TopicName;
 import io.tidemark.internal.record.RecordReader;
-import io.tidemark.internal.wire.ProducerClock;
 import io.tidemark.serialization.RecordPart;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -63,7 +63,7 @@ final class RecordSender<K, V> {
   private final ProducerSettings<K, V> settings;
   private final TidemarkClient client;
   private final ProducerMemoryLimiter memory;
-  private final ProducerClock clock;
+  private final RecordClock clock;
   private final AtomicLong firstProducerId = new AtomicLong(-1);
   private final LongAdder errorCount;
   private final Runnable removeBufferFromMetrics;
@@ -79,7 +79,7 @@ final class RecordSender<K, V> {
   RecordSender(ProducerSettings<K, V> settings) {
     this.settings = settings;
     this.client = settings.client();
-    this.clock = ProducerClock.get(client.system());
+    this.clock = RecordClock.get(client.system());
     this.completionQueue = client.pool().newLane();
     this.memory =
         new ProducerMemoryLimiter(

@@ -16,8 +16,8 @@ import akka.stream.javadsl.Keep;
 import akka.stream.javadsl.Sink;
 import akka.stream.javadsl.Source;
 import io.tidemark.common.ErrorCode;
+import io.tidemark.internal.extension.RecordClock;
 import io.tidemark.internal.record.Record;
-import io.tidemark.internal.wire.ProducerClock;
 import io.tidemark.serialization.SerializationException;
 import io.tidemark.serialization.Serializer;
 import java.nio.ByteBuffer;
@@ -123,7 +123,7 @@ class ProducerTest {
 
   @Test
   void a_record_without_a_timestamp_gets_the_time_of_its_node() throws Exception {
-    ProducerClock.get(kit.system()).setSource(() -> 42);
+    RecordClock.get(kit.system()).setSource(() -> 42);
 
     get(Producer.create(settings).send(new ProducerRecord<>("orders", "tea")));
 

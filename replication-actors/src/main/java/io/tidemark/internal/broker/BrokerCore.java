@@ -278,6 +278,11 @@ public final class BrokerCore {
       // A view would start its replica again after the shutdown has stopped it.
       return;
     }
+    if (!clockOffsets().isKnown()) {
+      // A replica dates its records for retention. If it used a wall clock that is behind, it would
+      // delete them early once it leads.
+      return;
+    }
     for (PartitionView view : views.pollViews(image, brokerEpoch(), nowNanos).values()) {
       leftovers.forget(view.partition());
       effects.add(new BrokerEffect.ApplyView(view));
@@ -333,16 +338,23 @@ public final class BrokerCore {
     if (!stalls.isCheckDue(nowNanos) || isShutDown()) {
       return Optional.empty();
     }
-    // Without a current registration, the broker starts no replica and sends none its metadata.
-    boolean isRegistered = views.isCurrent(image, brokerEpoch());
+    Optional<WaitingReplica> commonWait = waitOfAllReplicas();
     Map<PartitionId, WaitingReplica> waiting = new LinkedHashMap<>();
     for (PartitionId partition : image.partitionsOn(brokerId())) {
       WaitingReplica replica = findWaiting.apply(partition);
       if (replica != null && offlineReasonOf(partition) == null) {
-        waiting.put(partition, isRegistered ? replica : WaitingReplica.UNREGISTERED);
+        waiting.put(partition, commonWait.orElse(replica));
       }
     }
     return stalls.check(waiting, image, nowNanos);
+  }
+
+  /** Returns why the broker starts no replica and sends none its metadata, if that is the case. */
+  private Optional<WaitingReplica> waitOfAllReplicas() {
+    if (!views.isCurrent(image, brokerEpoch())) {
+      return Optional.of(WaitingReplica.UNREGISTERED);
+    }
+    return clockOffsets().isKnown() ? Optional.empty() : Optional.of(WaitingReplica.NO_AGREED_TIME);
   }
 
   // Registration, heartbeats and controlled shutdown

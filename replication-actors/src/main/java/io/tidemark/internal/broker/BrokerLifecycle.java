@@ -139,8 +139,9 @@ final class BrokerLifecycle {
       if (phase == Phase.SHUTTING_DOWN && heartbeat.mayShutdown()) {
         phase = Phase.SHUT_DOWN;
       }
-      // Each step towards unfencing or shutting down needs a heartbeat, so send them faster then.
-      boolean isInTransition = phase == Phase.SHUTTING_DOWN || heartbeat.fenced();
+      // Each step towards serving or shutting down needs a heartbeat, so send them faster then.
+      boolean isInTransition =
+          phase == Phase.SHUTTING_DOWN || heartbeat.fenced() || !clock.offsets().isKnown();
       request.complete(
           nowNanos + (isInTransition ? RETRY_BACKOFF_NANOS : HEARTBEAT_INTERVAL_NANOS));
     } else if (response.error() == ErrorCode.STALE_BROKER_EPOCH

@@ -125,6 +125,7 @@ final class StalledReplicaReporter {
   private static String describe(ReplicaWait wait) {
     return switch (wait.stage()) {
       case REGISTRATION -> "the controller to accept this node's registration";
+      case AGREED_TIME -> "the cluster's time, which needs timely heartbeats from two nodes";
       case START -> "the broker to start the replica";
       case LOG_RECOVERY -> "the recovery of the log from this node's disk";
       case METADATA -> "the partition's metadata from this node's broker";

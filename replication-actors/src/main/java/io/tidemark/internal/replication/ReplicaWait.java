@@ -14,6 +14,7 @@ public record ReplicaWait(Stage stage, ErrorCode error, boolean hasCaughtUp) {
   /** The steps that a replica may have to wait for, roughly in the order in which they occur. */
   public enum Stage {
     REGISTRATION,
+    AGREED_TIME,
     START,
     LOG_RECOVERY,
     METADATA,

@@ -23,6 +23,7 @@ import io.tidemark.internal.protocol.controller.ControllerRequest.RegisterBroker
 import io.tidemark.internal.protocol.controller.ControllerRequest.ReportReplicas;
 import io.tidemark.internal.protocol.controller.ControllerResponse;
 import io.tidemark.internal.protocol.controller.ControllerResponse.BrokerRegistered;
+import io.tidemark.internal.protocol.controller.MedianTime;
 import io.tidemark.internal.protocol.metadata.MetadataRecord;
 import io.tidemark.internal.protocol.metadata.PartitionState;
 import io.tidemark.internal.version.FeatureLevel;
@@ -40,19 +41,34 @@ class BrokerCoreTest {
   private static final UUID TOPIC = new UUID(7, 7);
   private static final PartitionId BAD = new PartitionId(TOPIC, 0);
   private static final PartitionId GOOD = new PartitionId(TOPIC, 1);
+  private static final MedianTime AGREED =
+      new MedianTime(/* earliestMs= */ 0, /* latestMs= */ 0, /* clocks= */ 3);
 
   private final RegisterBroker registration =
       BrokerFixtures.registration(SELF, new UUID(1, 1), new UUID(2, 2), "host:1");
-  private final BrokerCore core =
-      new BrokerCore(
-          new BrokerCore.Setup(registration, List.of(), List.of(), 1, 5_000, () -> new UUID(5, 5)),
-          TwoFeatureLevels.TABLE);
+  private BrokerCore core;
   private final List<BrokerEffect> effects = new ArrayList<>();
-  private MetadataImage image = MetadataImage.EMPTY;
+  private MetadataImage image;
   private long now;
 
   @BeforeEach
   void inService() {
+    startAndRegister();
+    answerHeartbeat(AGREED);
+    assertEquals(List.of(BAD, GOOD), views());
+    handle(new ReplicaNotice.ReplicaRecovered(BAD));
+    handle(new ReplicaNotice.ReplicaRecovered(GOOD));
+    confirmViews();
+    effects.clear();
+  }
+
+  private void startAndRegister() {
+    core =
+        new BrokerCore(
+            new BrokerCore.Setup(
+                registration, List.of(), List.of(), 1, 5_000, () -> new UUID(5, 5)),
+            TwoFeatureLevels.TABLE);
+    image = MetadataImage.EMPTY;
     handle(new BrokerInput.ControllerMoved(1, true));
     BrokerEffect.SendToController sent = (BrokerEffect.SendToController) effects.get(0);
     apply(
@@ -65,11 +81,17 @@ class BrokerCoreTest {
     handle(
         new BrokerInput.ControllerResponded(
             sent.requestId(), new BrokerRegistered(ErrorCode.NONE, 0)));
-    assertEquals(List.of(BAD, GOOD), views());
-    handle(new ReplicaNotice.ReplicaRecovered(BAD));
-    handle(new ReplicaNotice.ReplicaRecovered(GOOD));
-    confirmViews();
-    effects.clear();
+  }
+
+  private void answerHeartbeat(MedianTime time) {
+    var sent =
+        (BrokerEffect.SendToController)
+            effects.reversed().stream().filter(BrokerCoreTest::isRequest).findFirst().orElseThrow();
+    assertThat(sent.request()).isInstanceOf(Heartbeat.class);
+    var response =
+        new ControllerResponse.HeartbeatAnswered(
+            ErrorCode.NONE, /* fenced= */ false, /* mayShutdown= */ false, time);
+    handle(new BrokerInput.ControllerResponded(sent.requestId(), response));
   }
 
   private static MetadataRecord led(PartitionId partition, int epoch, List<Integer> offline) {
@@ -123,6 +145,19 @@ class BrokerCoreTest {
     for (; now < ms * MS; now += BrokerCore.TICK_NANOS) {
       handle(new BrokerInput.TimePassed());
     }
+  }
+
+  @Test
+  void replicas_start_only_when_the_broker_knows_the_agreed_time() {
+    startAndRegister();
+    answerHeartbeat(MedianTime.NONE);
+    passTo(150);
+    assertEquals(List.of(), views());
+    assertThat(sentRequests(Heartbeat.class)).as("the second heartbeat comes early").hasSize(2);
+
+    answerHeartbeat(AGREED);
+
+    assertEquals(List.of(BAD, GOOD), views());
   }
 
   @Test

@@ -220,6 +220,7 @@ final class CountedCluster {
 
     private void tick() {
       if (up) {
+        handle(new BrokerInput.ClockRead(now / 1_000_000));
         handle(new BrokerInput.TimePassed());
         at(now + BrokerCore.TICK_NANOS, this::tick);
       }

@@ -4,6 +4,7 @@ import static io.tidemark.simulation.Simulation.MS;
 import static io.tidemark.simulation.engine.ClusterInvariant.RETENTION_DELETES_IN_TIME;
 import static io.tidemark.simulation.engine.ClusterInvariant.RETENTION_DELETES_NOTHING_EARLY;
 
+import io.tidemark.internal.clock.AgreedTime;
 import io.tidemark.internal.log.LogEvent;
 import io.tidemark.internal.metadata.TopicConfig;
 import io.tidemark.internal.metadata.TopicImage;
@@ -60,6 +61,17 @@ final class RetentionChecker implements Workload {
       return nowMs + 300;
     }
     return token / 8 % 3 == 2 ? 0 : nowMs;
+  }
+
+  /** Returns the time for a replica's write, which must not come from its node's clock alone. */
+  long writeTimeOf(SimulatedBroker broker) {
+    AgreedTime time = sim.clocks.agreedTime(broker);
+    if (!time.isKnown()) {
+      throw new InvariantViolation(
+          RETENTION_DELETES_NOTHING_EARLY,
+          "%s writes to a log before it knows the agreed time".formatted(broker.node()));
+    }
+    return time.latestMs();
   }
 
   /** Notes an input before the replica handles it. */

@@ -225,7 +225,7 @@ public final class SimulatedReplica {
 
   private void execute(ReplicaEffect effect) {
     if (effect instanceof ReplicaEffect.Persist persist) {
-      persist(persist.event().withWriteTime(sim.clocks.agreedTime(broker).latestMs()));
+      persist(persist.event().withWriteTime(sim.retention.writeTimeOf(broker)));
     } else if (effect instanceof ReplicaEffect.Send send) {
       sendRequest(send);
     } else if (effect instanceof RunArchiveTask use) {

@@ -3,6 +3,7 @@ package io.tidemark.internal.storage.plugin;
 import akka.actor.ActorRef;
 import akka.actor.ActorSystem;
 import akka.actor.NoSerializationVerificationNeeded;
+import akka.actor.typed.javadsl.Adapter;
 import akka.dispatch.Futures;
 import akka.japi.pf.ReceiveBuilder;
 import akka.persistence.SelectedSnapshot;
@@ -15,6 +16,7 @@ import akka.serialization.Serializers;
 import com.typesafe.config.Config;
 import io.tidemark.internal.dispatch.ApplicationDispatcher;
 import io.tidemark.internal.dispatch.PerEntitySequencer;
+import io.tidemark.internal.extension.RecordClock;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.storage.LocalStorage;
 import io.tidemark.internal.storage.PluginSettings;
@@ -75,6 +77,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
   private final LocalStorage storage;
   private final SnapshotFiles files;
   private final Serialization serialization;
+  private final RecordClock clock;
 
   /**
    * Rebuilds the states of replicas' logs, or is null in a store for an application's snapshots.
@@ -90,6 +93,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
     storage = LocalStorage.get(system);
     files = storage.snapshots();
     serialization = SerializationExtension.get(system);
+    clock = RecordClock.get(Adapter.toTyped(system));
     logStateRecovery =
         path.equals(PluginSettings.LOG_SNAPSHOT_STORE)
             ? new LogStateRecovery(storage.logs(), files)
@@ -156,7 +160,7 @@ public final class SegmentSnapshotStore extends AtomicSnapshotStore {
     Optional<SelectedSnapshot> stored =
         load(persistenceId, criteria, damaged::add).map(this::deserialize);
     LogState snapshotState = stored.map(it -> (LogState) it.snapshot()).orElse(LogState.EMPTY);
-    LogState state = recovery.recoverState(persistenceId, snapshotState);
+    LogState state = recovery.recoverState(persistenceId, snapshotState, clock.nowMs());
     recovery.deleteDamagedSnapshots(persistenceId, damaged, state);
     if (state == snapshotState) {
       return stored;

@@ -40,9 +40,12 @@ public final class LogStateRecovery {
    * Returns the log's current state, by applying the events after the snapshot one at a time.
    * Returns the snapshot unchanged if the log has had an I/O error and is not recovered yet.
    *
+   * @param nowMs the cluster's agreed time, from which records without a known append time count
+   *     their age
    * @throws MissingSnapshotException if events after the snapshot are deleted or do not fit it
    */
-  public LogState recoverState(String persistenceId, LogState snapshot) throws IOException {
+  public LogState recoverState(String persistenceId, LogState snapshot, long nowMs)
+      throws IOException {
     if (logs.log(persistenceId).hasFailed()) {
       return snapshot;
     }
@@ -54,7 +57,8 @@ public final class LogStateRecovery {
           "the newest snapshot has sequence number " + snapshot.sequenceNr());
     }
     try {
-      return withAllRecordsDated(replay(persistenceId, withTimeline(persistenceId, snapshot)));
+      return withAllRecordsDated(
+          replay(persistenceId, withTimeline(persistenceId, snapshot, nowMs)), nowMs);
     } catch (IllegalStateException e) {
       // A repair restores only batches, and no other kind of lost event. Without the snapshot that
       // the repair saved, later events may therefore not fit the state.
@@ -63,13 +67,12 @@ public final class LogStateRecovery {
   }
 
   /** Rebuilds the retention timeline from the log's events, if the snapshot has none. */
-  private LogState withTimeline(String persistenceId, LogState snapshot) {
+  private LogState withTimeline(String persistenceId, LogState snapshot, long nowMs) {
     if (!snapshot.timeline().isUndated()) {
       return snapshot;
     }
     try {
-      return snapshot.with(
-          TimelineRebuilder.rebuild(logs, persistenceId, snapshot, System.currentTimeMillis()));
+      return snapshot.with(TimelineRebuilder.rebuild(logs, persistenceId, snapshot, nowMs));
     } catch (IOException | IllegalArgumentException e) {
       // Damage among old events must not keep the replica from starting. The scrub reports it.
       LOG.warn(
@@ -81,8 +84,8 @@ public final class LogStateRecovery {
   }
 
   /** Counts records with an unknown append time as appended now, so that an idle log expires. */
-  private static LogState withAllRecordsDated(LogState state) {
-    RetentionTimeline dated = state.timeline().dated(System.currentTimeMillis());
+  private static LogState withAllRecordsDated(LogState state, long nowMs) {
+    RetentionTimeline dated = state.timeline().dated(nowMs);
     return dated.equals(state.timeline()) ? state : state.with(dated);
   }
 

@@ -109,13 +109,17 @@ public final class RepairableReplica {
 
   /** As the log's actor does. */
   public void recover() throws IOException {
+    recoverAt(System.currentTimeMillis());
+  }
+
+  void recoverAt(long agreedTimeMs) throws IOException {
     long highest = logs.log(ID).recover();
     state = LogState.EMPTY;
     for (SnapshotFiles.Key key : snapshots.list(ID).stream().limit(1).toList()) {
       byte[] bytes = snapshots.load(ID, key).orElseThrow().payload();
       state = (LogState) new LogSerializer(null).fromBinary(bytes, "S");
     }
-    state = new LogStateRecovery(logs, snapshots).recoverState(ID, state);
+    state = new LogStateRecovery(logs, snapshots).recoverState(ID, state, agreedTimeMs);
     assertEquals(highest, state.sequenceNr());
   }
 

@@ -8,9 +8,9 @@ import io.tidemark.internal.clock.AgreedTimeOffsets;
 import io.tidemark.internal.clock.ClockJumpGuard;
 import io.tidemark.internal.clock.ClockSkew;
 import io.tidemark.internal.extension.ExtensionIds;
+import io.tidemark.internal.extension.RecordClock;
 import io.tidemark.internal.storage.directory.ClockCheckpoint;
 import io.tidemark.internal.supervision.BackgroundFailures;
-import io.tidemark.internal.wire.ProducerClock;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -26,7 +26,7 @@ public final class ClusterClock implements Extension {
 
   private static ClusterClock createExtension(ActorSystem<?> system) {
     ClusterClock clock = new ClusterClock(BackgroundFailures.get(system));
-    ProducerClock.get(system).setSource(clock::correctedWallClockMs);
+    RecordClock.get(system).setSource(clock::correctedWallClockMs);
     return clock;
   }
 

@@ -12,6 +12,10 @@ public record WaitingReplica(ReplicaWait waitsFor, long endOffset) {
   public static final WaitingReplica UNREGISTERED =
       new WaitingReplica(ReplicaWait.of(ReplicaWait.Stage.REGISTRATION), /* endOffset= */ -1);
 
+  /** A replica whose broker has not yet learned the cluster's agreed time. */
+  public static final WaitingReplica NO_AGREED_TIME =
+      new WaitingReplica(ReplicaWait.of(ReplicaWait.Stage.AGREED_TIME), /* endOffset= */ -1);
+
   /** A replica whose actor is not running. */
   public static final WaitingReplica NOT_STARTED =
       new WaitingReplica(ReplicaWait.of(ReplicaWait.Stage.START), /* endOffset= */ -1);

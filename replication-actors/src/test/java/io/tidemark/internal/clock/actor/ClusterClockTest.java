@@ -4,7 +4,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 
 import akka.actor.testkit.typed.javadsl.ActorTestKit;
 import io.tidemark.internal.clock.AgreedTimeOffsets;
-import io.tidemark.internal.wire.ProducerClock;
+import io.tidemark.internal.extension.RecordClock;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
@@ -24,7 +24,7 @@ class ClusterClockTest {
           .update(
               new AgreedTimeOffsets(own + earliest * DAY_MS, own + latest * DAY_MS, true, false));
 
-      assertEquals(used, (double) (ProducerClock.get(kit.system()).nowMs() - own) / DAY_MS, 0.1);
+      assertEquals(used, (double) (RecordClock.get(kit.system()).nowMs() - own) / DAY_MS, 0.1);
     } finally {
       kit.shutdownTestKit();
     }
