@@ -276,6 +276,16 @@ class PartitionShardingTest {
   }
 
   @Test
+  void a_type_is_declared_with_the_role_of_its_entity_so_a_second_start_with_another_role_fails() {
+    createTopic("invoices", 2);
+    var actors = new RunningActors("invoice");
+    onEachNode("invoices", 1, it -> it.initByKey(actors.entity().withRole("worker")));
+
+    assertThatThrownBy(() -> onEachNode("invoices", 1, it -> it.initByKey(actors.entity())))
+        .hasMessageContaining("has already started it with another");
+  }
+
+  @Test
   void idle_entities_are_passivated_but_the_actor_of_a_partition_is_not() {
     createTopic("sessions", 2);
     var consumers = new RunningActors("session-consumers");

@@ -55,7 +55,7 @@ object PartitionSharding {
       shardType: PartitionShardType): ActorRef[ShardingEnvelope[M]] = {
     val typeName = entity.typeKey.name
     PartitionShardType.requireNoOwnPlacement(typeName, entity.messageExtractor.isDefined || entity.allocationStrategy.isDefined)
-    val settings = shardType.settings(entity.settings.toJava)
+    val settings = shardType.settings(entity.settings.toJava, entity.role.toJava)
     val placed = entity
       .withSettings(settings)
       .withAllocationStrategy(shardType.allocationStrategy(typeName))

@@ -78,7 +78,7 @@ public final class PartitionShardType {
     String typeName = entity.typeKey().name();
     requireNoOwnPlacement(
         typeName, entity.messageExtractor().isPresent() || entity.allocationStrategy().isPresent());
-    ClusterShardingSettings settings = settings(entity.settings());
+    ClusterShardingSettings settings = settings(entity.settings(), entity.role());
     Entity<M, ShardingEnvelope<M>> placed =
         entity
             .withSettings(settings)
@@ -107,13 +107,19 @@ public final class PartitionShardType {
     }
   }
 
-  /** Returns the application's settings, or else Akka's, with the changes that this type needs. */
-  public ClusterShardingSettings settings(Optional<ClusterShardingSettings> ownSettings) {
+  /**
+   * Returns the application's settings, or else Akka's, with the changes that this type needs.
+   *
+   * @param ownRole the role from {@code Entity.withRole}, which Akka prefers to that of the
+   *     settings
+   */
+  public ClusterShardingSettings settings(
+      Optional<ClusterShardingSettings> ownSettings, Optional<String> ownRole) {
     ClusterShardingSettings settings =
         ownSettings.orElseGet(() -> ClusterShardingSettings.create(topic.system()));
     // Without a role, the coordinator could run on a member that has no metadata.
-    if (settings.role().isEmpty()) {
-      settings = settings.withRole(HostSettingsCheck.ROLE);
+    if (ownRole.isPresent() || settings.role().isEmpty()) {
+      settings = settings.withRole(ownRole.orElse(HostSettingsCheck.ROLE));
     }
     // Records do not pass through the shard, so Akka would take a busy consumer for an idle one.
     if (shardIds.equals(ShardIds.PER_PARTITION)) {
