@@ -7,6 +7,9 @@ import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import akka.stream.javadsl.Sink;
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.read.ListAppender;
 import com.fasterxml.jackson.databind.JsonNode;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -294,7 +297,19 @@ class DashboardApiTest {
             .run(node.system());
     ada.await("groups?filter=busy", it -> it.at("/rows/0/members").asInt() == 1);
 
-    assertEquals(409, ada.send("PUT", "offsets?id=busy&to=earliest").statusCode());
+    var audit = (ch.qos.logback.classic.Logger) LoggerFactory.getLogger("io.tidemark.audit");
+    var lines = new ListAppender<ILoggingEvent>();
+    lines.start();
+    audit.addAppender(lines);
+    audit.setLevel(Level.INFO);
+    try {
+      assertEquals(409, ada.send("PUT", "offsets?id=busy&to=earliest").statusCode());
+    } finally {
+      audit.detachAppender(lines);
+      audit.setLevel(null);
+    }
+
+    assertThat(lines.list).anyMatch(it -> it.getFormattedMessage().endsWith("earliest: refused"));
 
     member.shutdown().toCompletableFuture().join();
   }

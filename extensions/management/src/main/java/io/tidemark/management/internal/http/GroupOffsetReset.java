@@ -116,8 +116,7 @@ final class GroupOffsetReset {
               .formatted(request.caller().user(), group.groupId()));
     }
     if (!group.members().isEmpty()) {
-      throw new HttpException(
-          StatusCodes.CONFLICT,
+      throw HttpException.refusal(
           "Group '%s' has members; stop its consumers first".formatted(group.groupId()));
     }
     if (selected.isEmpty()) {
