@@ -165,8 +165,8 @@ public final class Machines implements Extension {
    * #connect}, it only prepares for sending requests.
    *
    * <p>A new topic has three replicas. If the cluster has fewer than three voters and fewer than
-   * three registered nodes at that moment, the topic gets fewer replicas, and the nodes warn about
-   * this later.
+   * three registered nodes at that moment, the topic gets fewer replicas, and gains the missing
+   * ones as nodes join.
    *
    * @return the type's state machines; repeated calls with the same type instance return the same
    *     set
