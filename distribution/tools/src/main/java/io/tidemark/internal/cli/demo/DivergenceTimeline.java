@@ -107,6 +107,9 @@ public final class DivergenceTimeline {
   private final NodeProcesses nodes;
   private final List<NodeFaults> faults = new ArrayList<>();
 
+  /** The actions that end the blocks of node 1's traffic. */
+  private final List<Runnable> unblockActions = new ArrayList<>();
+
   /** The state that each running node's replica last reported, by node ID. */
   private final Map<Integer, ReplicaDescription> replicas = new TreeMap<>();
 
@@ -222,6 +225,9 @@ public final class DivergenceTimeline {
   private void failOver() throws InterruptedException {
     nodes.kill(1);
     replicas.remove(1);
+    // The followers must see that node 1's connections have closed, but not the held-back records.
+    List.of(2, 3).forEach(it -> faultsOf(it).discardTrafficFrom(replicationPortsOf(1)));
+    unblockActions.forEach(Runnable::run);
     awaitReplica(2, "lead epoch 2", it -> it.leader() && it.leaderEpoch() == 2);
     awaitReplica(3, "truncate its log to 1009", it -> it.endOffset() == 1009);
     // Heal only now. Before the new epoch, the followers could still have accepted the records that
@@ -239,8 +245,10 @@ public final class DivergenceTimeline {
 
   /** Holds back what node 1 sends to a follower, and returns when both nodes apply the fault. */
   private void holdTrafficTo(int follower) {
-    faultsOf(1)
-        .blockTrafficTo(replicationPortsOf(1), faultsOf(follower), replicationPortsOf(follower));
+    unblockActions.add(
+        faultsOf(1)
+            .blockTrafficTo(
+                replicationPortsOf(1), faultsOf(follower), replicationPortsOf(follower)));
     for (int nodeId : List.of(1, follower)) {
       ConditionPoller.pollUntil(
           "node " + nodeId + " to apply the network fault",

@@ -56,6 +56,14 @@ final class ConnectionRelay {
     return "cut-from-" + port;
   }
 
+  /**
+   * Returns the name of the fault that discards the bytes that this node receives from a remote
+   * port, but lets the node see the connection close.
+   */
+  static String inboundDiscardFault(int port) {
+    return "discard-from-" + port;
+  }
+
   /** Returns the name of the fault that makes this node connect to the target without a relay. */
   static String bypassFault(InetSocketAddress target) {
     // The faults are stored as properties, in whose names a colon is a separator.
@@ -163,7 +171,10 @@ final class ConnectionRelay {
       for (int bytesRead; (bytesRead = from.getInputStream().read(buffer)) >= 0; ) {
         FaultHooks.awaitFaultEnd(blockingFault);
         PacketLoss.awaitDelivery();
-        to.getOutputStream().write(buffer, 0, bytesRead);
+        if (!from.equals(targetSocket)
+            || !FaultHooks.isActive(inboundDiscardFault(target.getPort()))) {
+          to.getOutputStream().write(buffer, 0, bytesRead);
+        }
       }
       FaultHooks.awaitFaultEnd(blockingFault);
       PacketLoss.awaitDelivery();

@@ -166,6 +166,15 @@ public final class NodeFaults {
   }
 
   /**
+   * Discards what this node receives from the ports of a killed node, including the bytes that
+   * {@link #blockTrafficTo} has held back. When that block ends, this node notices the closed
+   * connections, but never gets those bytes.
+   */
+  public void discardTrafficFrom(List<Integer> ports) {
+    startFaults(ports.stream().map(ConnectionRelay::inboundDiscardFault).toList(), 1);
+  }
+
+  /**
    * Makes the node connect to these ports directly. The relay for {@link #blockTrafficTo} accepts
    * every connection at once, and would hide that an attempt to reach an unresponsive host times
    * out.
