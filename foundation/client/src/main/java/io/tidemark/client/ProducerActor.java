@@ -427,7 +427,7 @@ final class ProducerActor extends AbstractBehavior<ProducerActor.Command> {
   private Behavior<Command> onPostStop(PostStop signal) {
     counters.close();
     memory.close();
-    String reason = "the actor system has terminated";
+    String reason = "the actor system has terminated, or the producer's actor has failed";
     executeAll(core.failPending(reason));
     ProducerException failure =
         new ProducerException(
