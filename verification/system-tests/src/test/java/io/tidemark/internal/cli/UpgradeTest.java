@@ -107,9 +107,10 @@ class UpgradeTest {
             "the older build runs at feature level " + UpgradeBuilds.OLDER_LEVEL,
             "the controller runs the older build",
             "runs Tidemark " + UpgradeBuilds.OLDER_VERSION,
-            "changes to the older build",
+            "node 1 changes to the older build",
+            "node 2 changes to the older build",
+            "node 3 changes to the older build",
             "needs feature level " + UpgradeBuilds.NEWER_LEVEL,
-            "nodes [] run the newer one",
             "the feature level is " + UpgradeBuilds.NEWER_LEVEL,
             "refused: tidemark node: Tidemark " + UpgradeBuilds.OLDER_VERSION);
 
