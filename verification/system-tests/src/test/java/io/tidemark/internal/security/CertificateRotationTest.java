@@ -138,8 +138,6 @@ class CertificateRotationTest {
             + """
 
         tidemark.controller.leader-balance-interval = 1h
-        # Other tests start clusters meanwhile, which can pause a healthy follower for seconds.
-        tidemark.replication.slow-follower-time-max = 60s
         """;
     // From a file, where a plain include would silently find nothing.
     return ConfigFactory.parseFile(Files.writeString(dir.resolve("node.conf"), all).toFile())
