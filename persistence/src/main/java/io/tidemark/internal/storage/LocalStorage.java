@@ -4,9 +4,11 @@ import akka.actor.AbstractExtensionId;
 import akka.actor.ClassicActorSystemProvider;
 import akka.actor.ExtendedActorSystem;
 import akka.actor.Extension;
+import akka.actor.typed.javadsl.Adapter;
 import com.typesafe.config.Config;
 import io.tidemark.common.StorageException;
 import io.tidemark.internal.extension.ExtensionIds;
+import io.tidemark.internal.extension.RecordClock;
 import io.tidemark.internal.log.actor.LatestLogStates;
 import io.tidemark.internal.log.read.JournalEntrySource;
 import io.tidemark.internal.memory.MemoryBudgetExtension;
@@ -86,7 +88,8 @@ public final class LocalStorage implements Extension {
             counters,
             LatestLogStates.get(system),
             FatalFailureMonitor.get(system),
-            BackgroundFailures.get(system));
+            BackgroundFailures.get(system),
+            RecordClock.get(Adapter.toTyped(system)));
     system.registerOnTermination(storage::close);
     storage.logs.limitIndexCache(
         (long) (MemoryBudgetExtension.configuredBytes(config) * INDEX_CACHE_SHARE));
@@ -125,7 +128,8 @@ public final class LocalStorage implements Extension {
       StorageCounters counters,
       LatestLogStates latestStates,
       FatalFailureMonitor fatalFailures,
-      BackgroundFailures backgroundFailures) {
+      BackgroundFailures backgroundFailures,
+      RecordClock clock) {
     this.deleter = new BackgroundDeleter(threads.background(), backgroundFailures);
     this.fatalFailures = fatalFailures;
     this.backgroundFailures = backgroundFailures;
@@ -165,7 +169,7 @@ public final class LocalStorage implements Extension {
     }
     this.repairer =
         new ReplicaLogRepairer(
-            logs, snapshots, quarantine, latestStates::stateOf, latestStates::update);
+            logs, snapshots, quarantine, latestStates::stateOf, latestStates::update, clock::nowMs);
     this.scrubber =
         new StorageScrubber(logs, snapshots, (id, damage) -> damageListener.onDamage(id, damage));
     this.writeBuffers = new WriteBufferPool(settings.writeBufferBytes());

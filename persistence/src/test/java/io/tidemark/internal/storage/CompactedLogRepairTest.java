@@ -9,6 +9,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import io.tidemark.common.Compression;
 import io.tidemark.internal.log.LogEvent;
+import io.tidemark.internal.log.LogEventCodec;
 import io.tidemark.internal.log.LogState;
 import io.tidemark.internal.log.compaction.CompactionPassPlan;
 import io.tidemark.internal.log.compaction.CompactionSizes;
@@ -173,6 +174,27 @@ class CompactedLogRepairTest {
         assertHasTheTable(replica);
       }
     }
+  }
+
+  @Test
+  void rebuilt_compaction_events_are_dated_by_the_agreed_time_instead_of_the_local_clock()
+      throws IOException {
+    RepairableReplica replica = compactedAfter(60);
+    deleteAllSegments(replica);
+
+    assertEquals(FINISHED, replica.repairFrom(uncompacted(), compactedAfter(60)));
+
+    List<Long> times = new ArrayList<>();
+    replica.logs.read(
+        ID,
+        replica.state.compaction().passStartSequenceNr(),
+        (sequenceNr, payload) -> {
+          if (LogEventCodec.decode(payload) instanceof LogEvent.BatchesCompacted event) {
+            times.add(event.writtenAtMs());
+          }
+          return true;
+        });
+    assertThat(times).containsOnly(RepairableReplica.AGREED_TIME_MS);
   }
 
   @RepeatedTest(8)

@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 
@@ -93,6 +94,7 @@ final class LogRepairAttempt implements AutoCloseable {
   private final FileHandlePool files = new FileHandlePool(2);
   private final SegmentLog log;
   private final RepairBaseState base;
+  private final LongSupplier agreedTimeMs;
   private ReplayState replayed;
 
   /** The last sequence number that has been checked or repaired; −1 before the first step. */
@@ -115,8 +117,9 @@ final class LogRepairAttempt implements AutoCloseable {
   /** Whether a damaged segment was skipped because no replica supplied its compacted batches. */
   private boolean lacksCompactedBatches;
 
-  LogRepairAttempt(SegmentLog log, RepairBaseState base) {
+  LogRepairAttempt(SegmentLog log, RepairBaseState base, LongSupplier agreedTimeMs) {
     this.log = log;
+    this.agreedTimeMs = agreedTimeMs;
     this.base = base;
     this.replayed = new ReplayState(base.state());
   }
@@ -322,7 +325,7 @@ final class LogRepairAttempt implements AutoCloseable {
             repaired,
             toEntry(
                 repaired.nextSequenceNr(),
-                lostCompactedEvent.buildReplacement(System.currentTimeMillis())));
+                lostCompactedEvent.buildReplacement(agreedTimeMs.getAsLong())));
         lostCompactedEvent = null;
       } else if (lostEvents != null && !lostEvents.isComplete()) {
         LogEvent event = lostEvents.nextReplacement(replayed.highWatermark);

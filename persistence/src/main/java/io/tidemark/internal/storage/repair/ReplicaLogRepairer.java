@@ -22,6 +22,7 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 
 /**
@@ -43,6 +44,7 @@ public final class ReplicaLogRepairer {
   private final QuarantineDirectory quarantine;
   private final Function<String, LogState> latestStates;
   private final BiConsumer<String, LogState> onStateCorrected;
+  private final LongSupplier agreedTimeMs;
   private final BatchSalvager salvager = new BatchSalvager();
   private final Map<String, LogRepairAttempt> attempts = new ConcurrentHashMap<>();
 
@@ -61,13 +63,17 @@ public final class ReplicaLogRepairer {
    * @param latestStates returns, by persistence ID, the last state that a log's actor had in this
    *     process
    * @param onStateCorrected stores a state that a repair has corrected in its place
+   * @param agreedTimeMs the cluster's clock. It dates rebuilt compaction events, because retention
+   *     can count from them
    */
   public ReplicaLogRepairer(
       SegmentLogRegistry logs,
       SnapshotFiles snapshots,
       QuarantineDirectory quarantine,
       Function<String, LogState> latestStates,
-      BiConsumer<String, LogState> onStateCorrected) {
+      BiConsumer<String, LogState> onStateCorrected,
+      LongSupplier agreedTimeMs) {
+    this.agreedTimeMs = agreedTimeMs;
     this.onStateCorrected = onStateCorrected;
     this.logs = logs;
     this.snapshots = snapshots;
@@ -120,7 +126,7 @@ public final class ReplicaLogRepairer {
               snapshots,
               latestStates.apply(persistenceId),
               corrected -> onStateCorrected.accept(persistenceId, corrected));
-      attempts.put(persistenceId, new LogRepairAttempt(log, base));
+      attempts.put(persistenceId, new LogRepairAttempt(log, base, agreedTimeMs));
       undisturbedErasures.remove(persistenceId);
     }
     return attempts.get(persistenceId);

@@ -36,6 +36,9 @@ import java.util.List;
 public final class RepairableReplica {
   public static final String ID = "a";
 
+  /** The cluster's time during a repair, which is far from this host's. */
+  public static final long AGREED_TIME_MS = 4_000_000_000_000L;
+
   public final SimulatedDisk disk;
   public final SegmentLogRegistry logs;
   final SnapshotFiles snapshots;
@@ -68,7 +71,8 @@ public final class RepairableReplica {
     this.snapshots = new SnapshotFiles(root.resolve("snapshots"));
     this.quarantine = new QuarantineDirectory(root.resolve("aside"), root.resolve("snapshots"));
     this.repairer =
-        new ReplicaLogRepairer(logs, snapshots, quarantine, id -> state, (id, it) -> state = it);
+        new ReplicaLogRepairer(
+            logs, snapshots, quarantine, id -> state, (id, it) -> state = it, () -> AGREED_TIME_MS);
   }
 
   public static RecordBatch batch(long offset, int epoch, int bytes) {
