@@ -112,6 +112,15 @@ class DashboardAuditTest {
   }
 
   @Test
+  void a_refused_removal_of_a_state_machine_type_is_recorded_as_refused() throws Exception {
+    Locks.get(TIDEMARK.node(1)).forceRelease("import").toCompletableFuture().join();
+
+    assertThat(ada.send("DELETE", "type?type=locks").body()).contains("cannot be removed");
+
+    assertThat(logged()).contains("type?type=locks: refused");
+  }
+
+  @Test
   void the_forced_release_of_a_lock_is_recorded_in_the_audit_log() {
     Locks.get(TIDEMARK.node(1)).forceRelease("import").toCompletableFuture().join();
 

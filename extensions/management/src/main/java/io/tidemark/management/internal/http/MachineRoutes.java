@@ -2,13 +2,16 @@ package io.tidemark.management.internal.http;
 
 import akka.actor.typed.ActorSystem;
 import akka.http.javadsl.model.StatusCodes;
+import io.tidemark.client.TopicException;
 import io.tidemark.common.Acl.Operation;
+import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.dispatch.FailureCauses;
 import io.tidemark.machines.internal.core.lists.ListPage;
 import io.tidemark.machines.internal.core.model.MachineCall;
 import io.tidemark.machines.internal.core.model.MachineView;
 import io.tidemark.recipes.Locks;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.IntStream;
 
@@ -20,6 +23,10 @@ import java.util.stream.IntStream;
  */
 final class MachineRoutes {
   private static final int IDS_PER_PAGE = 50;
+
+  /** The errors with which the controller rejects the removal of a type that is used or unknown. */
+  private static final Set<ErrorCode> REFUSALS =
+      Set.of(ErrorCode.INVALID_REQUEST, ErrorCode.UNKNOWN_TOPIC_OR_PARTITION);
 
   private MachineRoutes() {}
 
@@ -68,8 +75,10 @@ final class MachineRoutes {
         .handle(
             (done, failure) -> {
               if (failure != null) {
-                throw new HttpException(
-                    StatusCodes.CONFLICT, FailureCauses.unwrap(failure).getMessage());
+                Throwable cause = FailureCauses.unwrap(failure);
+                throw cause instanceof TopicException it && REFUSALS.contains(it.error())
+                    ? HttpException.refusal(cause.getMessage())
+                    : new HttpException(StatusCodes.CONFLICT, cause.getMessage());
               }
               return Map.of("done", true);
             });
