@@ -54,6 +54,8 @@ public final class PartitionTransactions {
    */
   private static final long HANGING_NANOS = MINUTES.toNanos(20);
 
+  private static final long HANGING_CHECK_NANOS = MINUTES.toNanos(1);
+
   /**
    * A pending request for the coordinator's confirmation, and the writes that wait for it, in
    * order.
@@ -81,6 +83,7 @@ public final class PartitionTransactions {
   private long waitingBytes;
   private long oldestOpenOffset = -1;
   private long reportHangingAtNanos;
+  private long checkHangingAtNanos;
 
   public PartitionTransactions(
       PendingProduces produces, ReplicaSettings settings, RequestIdGenerator requestIds) {
@@ -326,6 +329,7 @@ public final class PartitionTransactions {
         step);
     if (!logTransactions().open().isEmpty()) {
       reportHanging(step);
+      checkHangingAtNanos = step.now() + HANGING_CHECK_NANOS;
     }
   }
 
@@ -346,9 +350,11 @@ public final class PartitionTransactions {
   }
 
   public long nextDeadline() {
+    // An idle partition has no other timer that would notice a hanging transaction.
+    long next = logTransactions().open().isEmpty() ? NEVER : checkHangingAtNanos;
     return verificationsByProducer.isEmpty()
-        ? NEVER
-        : verificationsByProducer.values().iterator().next().deadlineNanos();
+        ? next
+        : Math.min(next, verificationsByProducer.values().iterator().next().deadlineNanos());
   }
 
   /** Rejects all batches that wait for a coordinator, because the leadership has ended. */

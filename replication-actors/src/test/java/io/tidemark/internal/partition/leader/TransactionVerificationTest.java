@@ -16,6 +16,7 @@ import io.tidemark.common.ErrorCode;
 import io.tidemark.internal.metadata.TopicRestoreState;
 import io.tidemark.internal.partition.ScenarioBatches;
 import io.tidemark.internal.protocol.TransactionalProducer;
+import io.tidemark.internal.replication.ReplicaEffect;
 import io.tidemark.internal.replication.ReplicaSettings;
 import io.tidemark.internal.replication.ReplicaSettingsBuilder;
 import java.nio.ByteBuffer;
@@ -238,6 +239,23 @@ class TransactionVerificationTest {
     partition.advanceMs(1);
 
     assertEquals(ErrorCode.REQUEST_TIMED_OUT, fixture.errorOf(write));
+  }
+
+  @Test
+  void an_idle_partition_warns_of_a_transaction_that_has_been_open_for_20_minutes() {
+    partition.begin(PRODUCER, 0);
+
+    for (int minute = 0; minute < 20; minute++) {
+      partition.advanceMs(minute == 0 ? 0 : 60_000);
+      assertEquals(fixture.inMs(60_000), partition.transactions.nextDeadline());
+    }
+    assertThat(fixture.drain(ReplicaEffect.Report.class)).isEmpty();
+    partition.advanceMs(60_000);
+
+    assertThat(fixture.drain(ReplicaEffect.Report.class))
+        .singleElement()
+        .asString()
+        .contains("the transaction at offset 0 has been open for over 20 minutes");
   }
 
   @Test
