@@ -81,7 +81,7 @@ final class ApiHandlers {
     byApi.put(
         api,
         (request, client, respond) -> {
-          if (broker.allows(client.caller(), RequiredPermission.cluster(operation))) {
+          if (broker.authorize(client.caller(), RequiredPermission.cluster(operation))) {
             handler.handle(request, client, respond);
           } else {
             respond.accept(

@@ -314,6 +314,18 @@ public final class RequestGate {
   }
 
   /**
+   * Checks a permission without which a request is rejected before it reaches this gate, and writes
+   * a denial to the audit log.
+   */
+  public boolean authorize(Caller caller, RequiredPermission permission) {
+    boolean isAllowed = allows(caller, permission);
+    if (!isAllowed) {
+      audit.logDenial(caller, permission);
+    }
+    return isAllowed;
+  }
+
+  /**
    * Executes a request if the caller has the given permission, and otherwise rejects it. Records
    * the result in the metrics and, if necessary, in the audit log.
    */

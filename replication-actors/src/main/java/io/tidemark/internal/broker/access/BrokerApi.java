@@ -122,6 +122,12 @@ public interface BrokerApi {
   boolean allows(Caller caller, RequiredPermission access);
 
   /**
+   * Like {@link #allows}, but writes a denial to the audit log. Use it if you reject a request for
+   * lack of the permission, unless the request only looks up topics.
+   */
+  boolean authorize(Caller caller, RequiredPermission access);
+
+  /**
    * Describes a topic and the brokers, with the addresses of their actor systems.
    *
    * @param topic the topic's name, or null to describe only the brokers

@@ -57,6 +57,11 @@ public record ResponseDispatchingBroker(Consumer<Runnable> listenerThread, Broke
   }
 
   @Override
+  public boolean authorize(Caller caller, RequiredPermission access) {
+    return broker.authorize(caller, access);
+  }
+
+  @Override
   public <A extends ReplicaResponse> void sendToReplica(
       Caller caller, ReplicaRequest<A> request, Consumer<A> callback) {
     boolean staysOnThread = request instanceof FetchRequest || request instanceof SessionRequest;

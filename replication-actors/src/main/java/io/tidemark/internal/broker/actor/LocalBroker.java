@@ -192,6 +192,11 @@ public final class LocalBroker implements BrokerApi {
   }
 
   @Override
+  public boolean authorize(Caller caller, RequiredPermission access) {
+    return gate.authorize(caller, access);
+  }
+
+  @Override
   public void describeTopic(
       Caller caller, @Nullable String topic, Consumer<TopicDescribed> callback) {
     // Read the offset before the ACLs, so that a rejection does not claim newer metadata than it

@@ -99,7 +99,7 @@ public final class ConfigRequests {
         resource.resourceType() == TOPIC
             ? RequiredPermission.topic(Operation.DESCRIBE_CONFIGS, name)
             : RequiredPermission.cluster(Operation.DESCRIBE_CONFIGS);
-    if (!broker.allows(caller, permission)) {
+    if (!broker.authorize(caller, permission)) {
       return result.setErrorCode(permission.authorizationError().code());
     }
     if (resource.resourceType() == TOPIC) {

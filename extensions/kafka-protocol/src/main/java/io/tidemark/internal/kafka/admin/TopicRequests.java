@@ -240,7 +240,7 @@ public final class TopicRequests {
         new TopicResolver(broker.image()).findTopic(topicRequest.name(), topicRequest.topicId());
     String name = topic == null ? topicRequest.name() : topic.name();
     if (name != null
-        && !broker.allows(caller, RequiredPermission.topic(Operation.DESCRIBE, name))) {
+        && !broker.authorize(caller, RequiredPermission.topic(Operation.DESCRIBE, name))) {
       return ControllerGateway.rejection(Errors.TOPIC_AUTHORIZATION_FAILED, null);
     }
     if (topic == null) {

@@ -213,7 +213,7 @@ public final class DescribeGroupsRequests {
         .flatMap(it -> it.topicPartitions().stream())
         .allMatch(
             it ->
-                broker.allows(
+                broker.authorize(
                     caller, RequiredPermission.topic(Operation.DESCRIBE, it.topicName())))) {
       return described
           .setErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code())

@@ -97,7 +97,7 @@ public final class FindCoordinatorRequests {
       RequiredPermission permission,
       String internalTopic,
       IntUnaryOperator partitionOf) {
-    if (!broker.allows(caller, permission)) {
+    if (!broker.authorize(caller, permission)) {
       return errorResult(
           Errors.forCode(permission.authorizationError().code()),
           "this client is not authorized to " + permission);

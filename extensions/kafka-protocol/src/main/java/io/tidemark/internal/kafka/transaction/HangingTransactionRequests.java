@@ -131,7 +131,7 @@ public final class HangingTransactionRequests {
    */
   public void handleWriteTxnMarkers(
       WriteTxnMarkersRequest request, Caller caller, Consumer<AbstractResponse> respond) {
-    if (!broker.allows(caller, RequiredPermission.cluster(Operation.ALTER))
+    if (!broker.authorize(caller, RequiredPermission.cluster(Operation.ALTER))
         || request.data().markers().stream().anyMatch(it -> it.transactionResult())) {
       respond.accept(request.getErrorResponse(Errors.CLUSTER_AUTHORIZATION_FAILED.exception()));
       return;

@@ -76,7 +76,7 @@ public final class TransactionRequests {
       response.resultsByTopicV3AndBelow().add(topicResponse);
       boolean mayWrite =
           !TopicName.isInternal(topic.name())
-              && broker.allows(
+              && broker.authorize(
                   client.caller(), RequiredPermission.topic(Operation.WRITE, topic.name()));
       for (int index : topic.partitions()) {
         requestedCount++;
@@ -125,7 +125,8 @@ public final class TransactionRequests {
                     new AddOffsetsToTxnResponseData()
                         .setErrorCode(KafkaErrors.codeOf(error, request))));
     TopicImage groupsTopic = broker.image().topicsByName().get(TopicName.GROUPS);
-    if (!broker.allows(client.caller(), RequiredPermission.group(Operation.READ, data.groupId()))) {
+    if (!broker.authorize(
+        client.caller(), RequiredPermission.group(Operation.READ, data.groupId()))) {
       onResult.accept(ErrorCode.GROUP_AUTHORIZATION_FAILED);
     } else if (groupsTopic == null) {
       // Describing an internal topic creates it.
@@ -155,7 +156,7 @@ public final class TransactionRequests {
       TransactionalProducer producer,
       List<PartitionId> partitions,
       Consumer<ErrorCode> onResult) {
-    if (broker.allows(client.caller(), producer.requiredPermission())) {
+    if (broker.authorize(client.caller(), producer.requiredPermission())) {
       coordinators.send(
           Caller.APPLICATION,
           new AddPartitions(

@@ -167,6 +167,11 @@ class ResponseVersionsTest {
     }
 
     @Override
+    public boolean authorize(Caller caller, RequiredPermission access) {
+      return true;
+    }
+
+    @Override
     public void describeTopic(Caller caller, String topic, Consumer<TopicDescribed> respond) {
       respond.accept(TopicDescribed.notReady(topic));
     }
