@@ -64,7 +64,8 @@ public record NewPartitions(
           MAX_PARTITIONS);
     }
     int maxExisting = MAX_PARTITIONS_PER_CLUSTER - (total - current);
-    if (image.partitions().size() > maxExisting
+    if (!TopicName.isInternal(topic)
+        && image.partitions().size() > maxExisting
         && countApplicationPartitions(image) > maxExisting) {
       return reject(
           ErrorCode.INVALID_PARTITIONS,

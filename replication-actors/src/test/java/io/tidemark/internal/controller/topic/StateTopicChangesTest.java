@@ -110,6 +110,19 @@ class StateTopicChangesTest {
   }
 
   @Test
+  void a_state_machine_type_can_start_in_a_cluster_that_has_reached_the_partition_limit() {
+    for (int i = 0; i < 10; i++) {
+      var large = new CreateTopic(cluster.newTopicId(), "large-" + i, 1_000, 3, Map.of());
+      assertEquals(ErrorCode.NONE, cluster.errorOf(large));
+    }
+    assertRejected(new CreateTopic(cluster.newTopicId(), "orders", 1, 3, Map.of()));
+
+    host(1, TOPIC, DeclaredRetention.NONE);
+
+    assertEquals(10, topic(TOPIC).partitions());
+  }
+
+  @Test
   void unsafe_topic_requests_are_rejected_for_state_machine_and_journal_topics() {
     for (String name : List.of(TOPIC, TopicName.JOURNAL)) {
       assertRejected(new CreateTopic(cluster.newTopicId(), name, 1, 1, Map.of()));
