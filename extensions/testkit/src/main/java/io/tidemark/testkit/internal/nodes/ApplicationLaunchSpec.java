@@ -45,7 +45,12 @@ public record ApplicationLaunchSpec(
     try {
       String name = main.getName().replaceFirst("\\$$", "");
       Class<?> launchedClass = Class.forName(name, false, main.getClassLoader());
-      launchedClass.getMethod("main", String[].class);
+      // Java's launcher also accepts a method that is not public or has no parameter.
+      if (Stream.of(launchedClass.getMethods(), launchedClass.getDeclaredMethods())
+          .flatMap(Stream::of)
+          .noneMatch(it -> it.getName().equals("main"))) {
+        throw new NoSuchMethodException("main");
+      }
       return new ApplicationLaunchSpec(
           launchedClass,
           /* arguments= */ id -> List.of(),
@@ -55,9 +60,7 @@ public record ApplicationLaunchSpec(
           /* release= */ List.of());
     } catch (ReflectiveOperationException e) {
       throw new IllegalArgumentException(
-          main.getName()
-              + " has no public method main(String[]); name the application's main class",
-          e);
+          main.getName() + " has no method main; name the application's main class", e);
     }
   }
 

@@ -49,6 +49,15 @@ class ApplicationLaunchSpecTest {
         IllegalArgumentException.class, () -> counter.withRelease(release.resolve("v2.jar")));
   }
 
+  static class InstanceMain {
+    void main() {}
+  }
+
+  @Test
+  void a_main_method_need_not_be_public_or_static_or_have_a_parameter() {
+    assertEquals(InstanceMain.class, ApplicationLaunchSpec.of(InstanceMain.class).main());
+  }
+
   @Test
   void a_class_without_main_is_rejected() {
     assertThrows(IllegalArgumentException.class, () -> TidemarkProcesses.threeNodes(String.class));
