@@ -14,13 +14,13 @@ import akka.persistence.typed.PersistenceId;
 import akka.persistence.typed.javadsl.CommandHandler;
 import akka.persistence.typed.javadsl.EventHandler;
 import akka.persistence.typed.javadsl.EventSourcedBehavior;
-import akka.stream.javadsl.Sink;
 import io.tidemark.client.ActorConsumer;
 import io.tidemark.client.Consumer;
 import io.tidemark.client.ConsumerSettings;
 import io.tidemark.client.Producer;
 import io.tidemark.client.ProducerRecord;
 import io.tidemark.client.ProducerSettings;
+import io.tidemark.client.RestoreOptions;
 import io.tidemark.client.StartPosition;
 import io.tidemark.client.Subscriptions;
 import io.tidemark.client.Table;
@@ -114,21 +114,7 @@ class RestoredApplicationTest {
   void
       the_first_request_sees_restored_data_and_timers_jobs_elections_consumers_and_live_queries_pause_until_the_restore_is_finished()
           throws Exception {
-    TidemarkTestKit site =
-        TidemarkTestKit.singleNode()
-            .withSettings("include required(classpath(\"tidemark-journal.conf\"))")
-            .withSettings(
-                "akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider")
-            .withSettings("tidemark.backup.url = \"%s\"".formatted(store.toUri()));
-    try (TidemarkTestKit old = site.start()) {
-      await(deposit(old.node(1), 100));
-      old.createTopic("orders", 1);
-      var producing =
-          ProducerSettings.create(old.client(), Serializer.string(), Serializer.string());
-      await(Producer.create(producing).send(new ProducerRecord<>("orders", "anna", "tea")));
-      await(Locks.get(old.node(1)).acquire("importer", TIME_TO_LIVE).granted());
-      await(old.client().admin().backups().take(progress -> {}));
-    }
+    TidemarkTestKit site = siteWithBackup();
 
     try (TidemarkTestKit next =
         site.withSettings("tidemark.restore.from = \"%s\"".formatted(store.toUri()))
@@ -161,20 +147,86 @@ class RestoredApplicationTest {
     }
   }
 
-  private void startApplication(ActorSystem<Void> node) {
-    firstReply = deposit(node, 1);
-    startConsumers("inside", Tidemark.get(node).client(), node);
+  @Test
+  void a_restore_into_a_running_cluster_pauses_live_queries_and_elections_until_it_is_finished()
+      throws Exception {
+    try (TidemarkTestKit next = siteWithBackup().start()) {
+      ActorSystem<Void> node = next.node(1);
+      Locks locks = Locks.get(node);
+      JournalQueries.get(node);
+      next.createTopic("unused", 1);
+
+      await(
+          next.client()
+              .admin()
+              .backups()
+              .restore(RestoreOptions.from(store.toUri().toString()), _ -> {}));
+      startLiveQueries(node);
+      startElection(node);
+
+      assertEquals(1, await(countStoredEvents(node)));
+      // The lock of the lost cluster expires first, so the other work has had time to begin.
+      var lock = locks.acquire("importer", TIME_TO_LIVE);
+      await(lock.granted());
+      await(lock.release());
+      assertEquals(Set.of(), worked);
+
+      await(next.client().admin().backups().finishRestore());
+
+      Awaitility.await()
+          .atMost(PATIENCE)
+          .untilAsserted(() -> assertEquals(Set.of("by slices", "by ID", "IDs", "leader"), worked));
+    }
+  }
+
+  /** Backs up a cluster with some data, and returns the settings for a new one. */
+  private TidemarkTestKit siteWithBackup() throws Exception {
+    TidemarkTestKit site =
+        TidemarkTestKit.singleNode()
+            .withSettings("include required(classpath(\"tidemark-journal.conf\"))")
+            .withSettings(
+                "akka.cluster.downing-provider-class = akka.cluster.sbr.SplitBrainResolverProvider")
+            .withSettings("tidemark.backup.url = \"%s\"".formatted(store.toUri()));
+    try (TidemarkTestKit old = site.start()) {
+      await(deposit(old.node(1), 100));
+      old.createTopic("orders", 1);
+      var producing =
+          ProducerSettings.create(old.client(), Serializer.string(), Serializer.string());
+      await(Producer.create(producing).send(new ProducerRecord<>("orders", "anna", "tea")));
+      await(Locks.get(old.node(1)).acquire("importer", TIME_TO_LIVE).granted());
+      await(old.client().admin().backups().take(progress -> {}));
+    }
+    return site;
+  }
+
+  private void startLiveQueries(ActorSystem<Void> node) {
     JournalQueries queries = JournalQueries.get(node);
     queries
         .eventsBySlices("Account", 0, 1023, Offset.noOffset())
         .runForeach(_ -> worked.add("by slices"), node);
     queries.eventsByPersistenceId("Account|anna", 1, 9).runForeach(_ -> worked.add("by ID"), node);
     queries.persistenceIds().runForeach(_ -> worked.add("IDs"), node);
+  }
+
+  private static CompletionStage<Integer> countStoredEvents(ActorSystem<Void> node) {
+    return JournalQueries.get(node)
+        .currentEventsBySlices("Account", 0, 1023, Offset.noOffset())
+        .runFold(0, (count, _) -> count + 1, node);
+  }
+
+  private void startApplication(ActorSystem<Void> node) {
+    firstReply = deposit(node, 1);
+    startConsumers("inside", Tidemark.get(node).client(), node);
+    startLiveQueries(node);
     ScheduledJob.start(
         Locks.get(node),
         "report",
         Schedule.every(Duration.ofSeconds(1)),
         run -> CompletableFuture.completedFuture(worked.add("job")));
+    startElection(node);
+  }
+
+  private void startElection(ActorSystem<Void> node) {
     LeaderElection.start(
         Locks.get(node),
         "importer",
@@ -216,9 +268,7 @@ class RestoredApplicationTest {
       assertEquals(Map.of("anna", "tea"), table.snapshot());
     }
     assertEquals(1, await(await(client.reader("orders", 0)).latest()));
-    var events =
-        JournalQueries.get(node).currentEventsBySlices("Account", 0, 1023, Offset.noOffset());
-    assertEquals(2, await(events.runWith(Sink.seq(), node)).size());
+    assertEquals(2, await(countStoredEvents(node)));
   }
 
   private static CompletionStage<Integer> deposit(ActorSystem<Void> node, int cents) {

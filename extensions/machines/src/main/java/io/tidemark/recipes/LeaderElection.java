@@ -117,7 +117,7 @@ public final class LeaderElection {
     resignRequested.thenRun(() -> self.tell(Message.RESIGN));
     // Wait until any restore is finished. A leader in a restored copy of the cluster would have a
     // higher fencing token than the original cluster's leader, and lock that leader out.
-    locks.restoreFinished.thenRun(() -> self.tell(Message.CAMPAIGN));
+    locks.restoreFinished.get().thenRun(() -> self.tell(Message.CAMPAIGN));
     return Behaviors.receive(Message.class)
         .onMessageEquals(Message.CAMPAIGN, () -> campaign(context))
         .onMessageEquals(Message.RESIGN, Behaviors::stopped)

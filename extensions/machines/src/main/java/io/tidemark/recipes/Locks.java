@@ -33,6 +33,7 @@ import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 
 /**
  * Cluster-wide named locks with fencing tokens. This class is thread-safe.
@@ -71,7 +72,7 @@ public final class Locks implements Extension {
               new Locks(
                   system,
                   Machines.get(system),
-                  Services.of(Node.of(system)).whenSideEffectsAllowed()));
+                  Services.of(Node.of(system))::whenSideEffectsAllowed));
 
   private record Holder(String address, long token) implements LockHolder {}
 
@@ -95,10 +96,11 @@ public final class Locks implements Extension {
   /** The started jobs, by name. */
   final Map<String, Object> jobs = new ConcurrentHashMap<>();
 
-  /** Completes when this node's leader elections are not paused by an unfinished restore. */
-  final CompletionStage<Done> restoreFinished;
+  /** Its stages complete when this node's leader elections are not paused by a restore. */
+  final Supplier<CompletionStage<Done>> restoreFinished;
 
-  private Locks(ActorSystem<?> system, Machines machines, CompletionStage<Done> restoreFinished) {
+  private Locks(
+      ActorSystem<?> system, Machines machines, Supplier<CompletionStage<Done>> restoreFinished) {
     this.restoreFinished = restoreFinished;
     this.system = system;
     this.pool = ApplicationDispatcher.pool(system);
@@ -137,7 +139,7 @@ public final class Locks implements Extension {
     return new Locks(
         Adapter.toTyped(system.classicSystem()),
         machines,
-        CompletableFuture.completedFuture(Done.done()));
+        () -> CompletableFuture.completedFuture(Done.done()));
   }
 
   /**
