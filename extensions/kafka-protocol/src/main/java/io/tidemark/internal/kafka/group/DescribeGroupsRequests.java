@@ -54,8 +54,11 @@ import org.apache.kafka.common.requests.DescribeGroupsResponse;
  * DescribeGroups.
  */
 public final class DescribeGroupsRequests {
-  /** The first DescribeGroups version that reports an unknown group as an error (KIP-1043). */
-  private static final int FIRST_VERSION_WITH_NOT_FOUND_ERROR = 6;
+  /**
+   * The first DescribeGroups version that reports an unknown group as an error, and has a field for
+   * the message (KIP-1043). Kafka's codec throws if that field is set for an older version.
+   */
+  private static final int FIRST_VERSION_WITH_ERROR_DETAILS = 6;
 
   /** This and the next two constants are Kafka's member type codes (KIP-1099). */
   private static final byte NATIVE = -1;
@@ -107,13 +110,12 @@ public final class DescribeGroupsRequests {
       GroupResponse response, DescribeGroupsRequest request) {
     DescribedGroup described = new DescribedGroup().setGroupState("Dead");
     if (!(response instanceof GroupDescribed group)) {
-      boolean isError =
-          request.version() >= FIRST_VERSION_WITH_NOT_FOUND_ERROR
-              || response.error() != ErrorCode.GROUP_ID_NOT_FOUND;
-      if (isError) {
+      if (request.version() >= FIRST_VERSION_WITH_ERROR_DETAILS) {
         described
             .setErrorCode(KafkaErrors.codeOf(response.error(), request))
             .setErrorMessage(GroupCoordinatorGateway.errorMessageOf(response));
+      } else if (response.error() != ErrorCode.GROUP_ID_NOT_FOUND) {
+        described.setErrorCode(KafkaErrors.codeOf(response.error(), request));
       }
       return described;
     }

@@ -10,6 +10,7 @@ import io.tidemark.internal.broker.access.BrokerApi;
 import io.tidemark.internal.broker.access.BrokerStatus;
 import io.tidemark.internal.kafka.common.KafkaClientIdentity;
 import io.tidemark.internal.kafka.common.NewTopicDefaults;
+import io.tidemark.internal.kafka.group.DescribeGroupsRequests;
 import io.tidemark.internal.kafka.group.GroupOffsetRequests;
 import io.tidemark.internal.memory.MemoryAccount;
 import io.tidemark.internal.memory.MemoryBudget;
@@ -43,6 +44,7 @@ import java.util.function.Consumer;
 import java.util.function.ObjLongConsumer;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.compress.Compression;
+import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FetchRequestData.FetchPartition;
 import org.apache.kafka.common.message.FetchRequestData.FetchTopic;
@@ -55,12 +57,14 @@ import org.apache.kafka.common.message.ProduceRequestData;
 import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
 import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.protocol.Message;
 import org.apache.kafka.common.protocol.MessageUtil;
 import org.apache.kafka.common.protocol.Readable;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.record.internal.SimpleRecord;
 import org.apache.kafka.common.requests.AbstractResponse;
+import org.apache.kafka.common.requests.DescribeGroupsRequest;
 import org.apache.kafka.common.requests.FetchRequest;
 import org.apache.kafka.common.requests.ListOffsetsRequest;
 import org.apache.kafka.common.requests.MetadataRequest;
@@ -212,6 +216,10 @@ class ResponseVersionsTest {
     return versionsOf(ApiKeys.OFFSET_FETCH);
   }
 
+  static List<Short> describeGroups() {
+    return versionsOf(ApiKeys.DESCRIBE_GROUPS);
+  }
+
   private void assertCanBeWritten(ApiKeys api, short version) {
     ResponseHeader header = new ResponseHeader(1, api.responseHeaderVersion(version));
     assertThat(response.get().toSend(header, version).size()).isGreaterThan(0);
@@ -321,6 +329,19 @@ class ResponseVersionsTest {
             OffsetFetchRequest.parse(readable(data, version), version), CALLER, response::set);
 
     assertCanBeWritten(ApiKeys.OFFSET_FETCH, version);
+  }
+
+  @ParameterizedTest
+  @MethodSource("describeGroups")
+  void a_description_of_groups_from_a_non_coordinator_is_serializable_in_every_version(
+      short version) {
+    var data = new DescribeGroupsRequestData().setGroups(List.of("group"));
+    var request = DescribeGroupsRequest.parse(readable(data, version), version);
+
+    response.set(new DescribeGroupsRequests(broker).handleDescribeGroups(request, CALLER).join());
+
+    assertCanBeWritten(ApiKeys.DESCRIBE_GROUPS, version);
+    assertThat(response.get().errorCounts()).containsOnlyKeys(Errors.NOT_COORDINATOR);
   }
 
   private static Readable readable(Message data, short version) {
