@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Test;
  * switch without a default, and not for other switches or for a chain of {@code instanceof} tests.
  */
 @Tag("long")
+@Tag("source-rules")
 class DispatchTest {
   /** A class that checks for this many kinds counts as a dispatch. */
   private static final int MANY = 3;
@@ -291,10 +292,6 @@ class DispatchTest {
               "ReplicaCore ReplicaRole", "it compares the idle roles by identity", "Idle"),
           new Exemption(
               "ReplicaMaintenance ReplicaRole", "an idle replica has no background work", "Idle"),
-          new Exemption(
-              "LogMaintenance Maintenance",
-              "ReplicaBackups executes the others",
-              "ReadBackup UploadTask"),
           new Exemption(
               "RequestGate GroupRequest",
               "the others name no topics",
