@@ -2,8 +2,12 @@ package io.tidemark.internal.cli;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import ch.qos.logback.classic.Logger;
+import ch.qos.logback.classic.spi.ILoggingEvent;
+import ch.qos.logback.core.Appender;
 import java.io.ByteArrayOutputStream;
 import java.io.PrintStream;
+import org.slf4j.LoggerFactory;
 
 /** How a run of the command line has ended. */
 public record CommandResult(int exitCode, String output, String error) {
@@ -14,6 +18,11 @@ public record CommandResult(int exitCode, String output, String error) {
     PrintStream err = System.err;
     ByteArrayOutputStream output = new ByteArrayOutputStream();
     ByteArrayOutputStream error = new ByteArrayOutputStream();
+    // The test's nodes and actor systems log to System.out, whereas the real command logs
+    // elsewhere.
+    Logger root = (Logger) LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME);
+    Appender<ILoggingEvent> console = root.getAppender("console");
+    root.detachAppender(console);
     System.setOut(new PrintStream(output, true, UTF_8));
     System.setErr(new PrintStream(error, true, UTF_8));
     try {
@@ -22,6 +31,7 @@ public record CommandResult(int exitCode, String output, String error) {
     } finally {
       System.setOut(out);
       System.setErr(err);
+      root.addAppender(console);
     }
   }
 }
